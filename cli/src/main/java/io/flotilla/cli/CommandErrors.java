@@ -44,7 +44,7 @@ public final class CommandErrors {
     private static void install(CommandLine root) {
         IParameterExceptionHandler usage = root.getParameterExceptionHandler();
         root.setParameterExceptionHandler((failure, args) -> {
-            // In place of "Missing required option: --bootstrap-server".
+            // Explains --zookeeper instead of reporting "Missing required option: --bootstrap-server".
             if (failure instanceof MissingParameterException
                     && Stream.of(args).anyMatch(arg -> arg.split("=", 2)[0].equals(ClusterOptions.ZOOKEEPER))) {
                 return usage.handleParseException(

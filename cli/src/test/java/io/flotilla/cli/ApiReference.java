@@ -17,7 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
-/** Renders docs/reference/api.md from the descriptor set, with comments, that the build of the proto module writes. */
+/** Renders docs/reference/api.md from the proto module's descriptor set, which includes the comments. */
 final class ApiReference {
     private static final Path DESCRIPTORS = Path.of("../proto/target/descriptors.binpb");
     private static final String PACKAGE = "flotilla.v1";

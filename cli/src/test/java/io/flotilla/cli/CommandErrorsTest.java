@@ -31,7 +31,7 @@ class CommandErrorsTest {
             delete-records --offset-json-file FILE.missing            | there is no such file
             producer-perf-test --topic t --num-records 1 --payload-file FILE.missing | there is no such file
             """)
-    void theCauseIsNamed(String command, String cause) throws IOException {
+    void theErrorNamesTheCauseOfBadInput(String command, String cause) throws IOException {
         assertThat(fail(command, "acks=1\nclient.di=x")).contains(cause);
     }
 

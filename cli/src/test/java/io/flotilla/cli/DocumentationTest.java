@@ -57,7 +57,7 @@ class DocumentationTest {
                 "docs/operate/monitoring.md",
                 "docs/operate/sizing.md"
             })
-    void commandsAreAccepted(String page) throws IOException {
+    void exampleCommandsHaveValidScriptsAndOptions(String page) throws IOException {
         assertThat(commands(Files.readString(ROOT.resolve(page))))
                 .isNotEmpty()
                 .flatExtracting(DocumentationTest::usageErrors)

@@ -66,7 +66,7 @@ class ToolUsageTest {
     }
 
     @Test
-    void everyToolHasAHelpAndIsCompletedByBash() {
+    void everyToolHasHelpTextAndBashCompletion() {
         String script = AutoComplete.bash("flotilla", Main.commandLine());
 
         assertThat(script).contains("consumer-groups", "--reset-offsets", "verifiable-consumer");

@@ -172,7 +172,7 @@ public final class Broker {
         return base.image.get();
     }
 
-    /** Empty until the image contains this incarnation's registration; an earlier image may predate this process. */
+    /** Empty until the image has this incarnation's registration, because an earlier image may be stale. */
     private Optional<MetadataImage> currentImage() {
         return Optional.of(applied.image())
                 .filter(image -> image.brokers()

@@ -7,7 +7,7 @@ import io.flotilla.broker.registration.BrokerLifecycle;
 import io.flotilla.broker.rpc.replication.ReplicaStreams;
 import org.jspecify.annotations.Nullable;
 
-/** This broker incarnation, for components that are built before its lifecycle and replica streams. Thread-safe. */
+/** Late-bound access to the broker's lifecycle and replica streams, for components built before them. Thread-safe. */
 final class BrokerIncarnation implements LastContactTimes, MetadataListener {
     private volatile @Nullable BrokerLifecycle lifecycle;
     private volatile @Nullable ReplicaStreams streams;

@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 /**
  * The time, randomness, network and threads of a {@link Broker}, real or simulated. The caller owns the executors.
  *
- * @param loopback opens a channel to services that this broker has on its internal listener
+ * @param loopback opens an in-process channel to this broker's own internal services
  * @param control runs heartbeats, controller requests and replication streams
  * @param lookups runs requests that wait for a partition to be created
  * @param gatewayLoops run the streams of StreamService
@@ -52,7 +52,7 @@ public record BrokerPorts(
         UnaryOperator<PartitionListener> eventInterceptor) {
     private static final int READERS = 4;
     private static final int VALIDATORS = Math.min(4, Runtime.getRuntime().availableProcessors());
-    /** So that a new topic's logs need not wait for the deletion of an old one's. */
+    /** More than one, so that creating a topic's logs does not wait for the deletion of another topic's. */
     private static final int LOG_FILE_THREADS = 2;
 
     private static final int SLAB_BYTES = 4 << 20;

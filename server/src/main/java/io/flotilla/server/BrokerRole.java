@@ -37,7 +37,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs a {@link Broker} on real threads and disks. Started once the node's listeners serve, closed after them. */
+/** Runs a {@link Broker} on real threads and disks. Started after the node's listeners open; closed after them. */
 final class BrokerRole implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerRole.class);
     private static final int LEAVE_SECONDS_MAX = 35;
@@ -70,7 +70,7 @@ final class BrokerRole implements AutoCloseable {
                 STOP_MS_MAX);
     }
 
-    /** @param stopMsMax how long partitions may take to stop; then their logs are left as after a crash */
+    /** @param stopMsMax how long to wait for partitions to stop; after that, no clean shutdown marker is written */
     static BrokerRole open(BrokerContext base, NodeThreads threads, FatalFaultHandler faultHandler, long stopMsMax)
             throws StartupException {
         LogDirectories directories = LogDirectories.open(base, threads, faultHandler);

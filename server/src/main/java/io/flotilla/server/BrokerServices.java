@@ -98,7 +98,7 @@ final class BrokerServices {
         this.isolation = new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
         GatewayContext gateway = new GatewayContext(
                 self,
-                applied::image, // base.image can lag behind revisions and watches
+                applied::image, // not base.image, which is updated separately and can lag behind this one
                 () -> base.incarnation.controllerHeardAtNanos() < base.clock.nanos() - 2 * sessionNanos,
                 topics,
                 ids,

@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The limits and event loops of the client listener. The loops are its own, so that a flood of clients does not delay
- * heartbeats and replication. Closed by the broker, after the listener.
+ * The limits and event loops of the client listener. The event loops are not shared with the internal listener, so that
+ * a flood of clients does not delay heartbeats and replication. Closed by the broker, after the listener.
  */
 final class ClientNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClientNetwork.class);
@@ -47,10 +47,10 @@ final class ClientNetwork implements AutoCloseable {
     private static final long STREAM_CHECK_SECONDS = 5;
     private static final long HANDSHAKE_SECONDS = 30;
 
-    /** Frees the connections of hosts that disappeared. */
+    /** Keepalive pings detect and close the connections of hosts that have disappeared. */
     private static final long KEEPALIVE_MINUTES = 5;
 
-    /** Without it the kernel queues megabytes for each client that does not read, and then throttles all sockets. */
+    /** TCP_NOTSENT_LOWAT. Otherwise slow readers fill the kernel's TCP memory, which throttles all sockets. */
     private static final long SOCKET_UNSENT_BYTES_MAX = 256 << 10;
 
     /** Longer than a slow follower can delay an acknowledgement with the default replica.lag.time.max.ms. */

@@ -6,8 +6,8 @@ import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.spi.FilterReply;
 
 /**
- * Drops gRPC's warning, with a stack trace, for each response that was still queued when its client disconnected. Named
- * in logback-server.xml.
+ * Drops the warning and stack trace that gRPC logs for each response that was still queued when its client
+ * disconnected. Configured in logback-server.xml.
  */
 public final class ClosedStreamLogFilter extends Filter<ILoggingEvent> {
     @Override

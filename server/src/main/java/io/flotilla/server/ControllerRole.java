@@ -75,7 +75,8 @@ final class ControllerRole implements AutoCloseable {
     private static final int FEED_TICK_MS = 500;
 
     /**
-     * Longer than a leader takes to resign: a brief stall of shared storage must not take every node out of service.
+     * How long the metadata disk must stall before the node reports that it is not ready. Longer than a leader takes to
+     * resign, so that a brief stall of shared storage does not take every node out of service.
      */
     private static final long NOT_READY_STALL_MS = 5_000;
 
@@ -87,7 +88,6 @@ final class ControllerRole implements AutoCloseable {
     private final List<MetricGroup> metrics;
     private final CommittedMetadata metadata;
 
-    /** The state behind the controller's metrics. */
     private record MetricSources(CommittedMetadata metadata, ElectionCounts elections) {
         List<MetricGroup> metrics(MetadataRaft raft, ActiveController active) {
             ClusterMetrics cluster = new ClusterMetrics(
@@ -182,8 +182,8 @@ final class ControllerRole implements AutoCloseable {
     }
 
     /**
-     * Brokers report readiness from the feed, so a node that is still applying committed entries, or has lost its
-     * leader, names no controller.
+     * The active controller to announce in the metadata feed. Empty while this node has no leader or is catching up,
+     * because brokers derive their own readiness from the feed.
      */
     private static Optional<Location> activeIfReady(AtomicReference<MetadataRaft> raft, ControllerHints hints) {
         return ready(raft) ? hints.active() : Optional.empty();
@@ -299,8 +299,8 @@ final class ControllerRole implements AutoCloseable {
     }
 
     /**
-     * The controllers' INTERNAL listeners by node id, where unambiguous: this node's, and that of each voter whose host
-     * runs no other controller. A wrong hint could redirect brokers in a loop; a missing one costs one retry.
+     * The INTERNAL listeners that the config maps unambiguously to a node id: this node's, and that of each voter alone
+     * on its host. A wrong redirect hint could send brokers in a loop; a missing one costs only a retry.
      */
     private static Map<Integer, Endpoint> knownControllers(NodeConfig config) {
         Map<Integer, Endpoint> known = new TreeMap<>();
@@ -373,7 +373,7 @@ final class ControllerRole implements AutoCloseable {
                         quorum.freeBytesMin()));
     }
 
-    /** Empty until this voter has applied all committed entries. */
+    /** Empty unless this voter knows a leader and has nearly caught up with the commit index. */
     Optional<MetadataImage> currentImage() {
         return raft.isReady() ? Optional.of(metadata.image()) : Optional.empty();
     }
@@ -387,7 +387,7 @@ final class ControllerRole implements AutoCloseable {
         return metrics;
     }
 
-    /** Ready once this voter knows a leader and has applied all committed entries, unless its disk is stalled. */
+    /** Ready once this voter knows a leader and has nearly caught up, unless its disk is stalled. */
     Health.Role health() {
         QuorumStatus status = raft.status();
         String notReadyReason = raft.isReady()
@@ -409,7 +409,7 @@ final class ControllerRole implements AutoCloseable {
         return new Health.Role("controller", notReadyReason, details);
     }
 
-    /** Transfers quorum leadership to the most caught-up voter, so that shutdown causes no election timeout. */
+    /** Transfers quorum leadership to the most caught-up voter, so that shutdown does not cost an election timeout. */
     void stepDown() {
         if (!raft.isLeader()) {
             return;
@@ -437,7 +437,7 @@ final class ControllerRole implements AutoCloseable {
         }
     }
 
-    /** Ends the heartbeat streams, before the listeners close. */
+    /** Ends the brokers' heartbeat streams. Call before the listeners close. */
     void endStreams() {
         active.close();
     }

@@ -26,7 +26,7 @@ public final class EmbeddedServer implements AutoCloseable {
         return server;
     }
 
-    /** Synchronized, so that a fault during startup closes the node afterwards. */
+    /** Synchronized, so that the close after a fatal fault waits until startup has finished. */
     private synchronized void startNode() {
         try {
             node.start(new FatalFaultHandler(this::onFault, this::close));
@@ -37,7 +37,7 @@ public final class EmbeddedServer implements AutoCloseable {
 
     private void onFault(String reason, Throwable cause) {
         if (fault.compareAndSet(null, new IllegalStateException(reason, cause))) {
-            // Closing joins the node's threads, including this one.
+            // On a new thread, because closing joins the node's threads, including the current one.
             new Thread(this::close, "fatal-fault").start();
         }
     }

@@ -28,7 +28,7 @@ final class GrpcReflection {
         return List.of(extended.build(), ProtoReflectionService.newInstance().bindService());
     }
 
-    /** Reflection serves only the files that services import. An import in our own files would burden every user. */
+    /** A synthetic file that imports google.rpc's error details, as reflection serves only what services import. */
     private static FileDescriptor imports() {
         FileDescriptor[] files = {ServerReflectionProto.getDescriptor(), ErrorDetailsProto.getDescriptor()};
         FileDescriptorProto.Builder root = FileDescriptorProto.newBuilder().setName("flotilla/reflection.proto");

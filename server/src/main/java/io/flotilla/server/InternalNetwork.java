@@ -65,7 +65,7 @@ final class InternalNetwork extends ChannelInboundHandlerAdapter implements Serv
 
     private ServerChannel openSocket() {
         ServerChannel opened = Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-        // The transport would accept a batch of connections before this handler sees the first.
+        // Accepts one connection at a time; a batch could exceed the limit before this handler sees the first.
         opened.config()
                 .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
                 .maxMessagesPerRead(1);

@@ -64,7 +64,6 @@ final class LogDirectories implements AutoCloseable {
     private final OpenFileCache openFiles;
     private final Workers workers;
 
-    /** Moves logs from one directory to another. */
     private final ScheduledExecutorService mover;
 
     /** Null until the log cleaners start. */
@@ -81,7 +80,7 @@ final class LogDirectories implements AutoCloseable {
         this.workers = new Workers(pool);
     }
 
-    /** The threads of the flushers. The partition loops share them, and must end before these directories close. */
+    /** The pool that runs log flushers and partition loops. The loops must stop before these directories close. */
     Workers workers() {
         return workers;
     }
@@ -89,7 +88,7 @@ final class LogDirectories implements AutoCloseable {
     /**
      * Opens every directory. Throws StartupException if one belongs to another node, is locked or is not writable.
      *
-     * @param base its broker incarnation is notified when a directory fails
+     * @param base provides the config and clock, and reports a failed directory to the controller
      */
     static LogDirectories open(BrokerContext base, NodeThreads threads, FatalFaultHandler faultHandler)
             throws StartupException {
@@ -160,7 +159,7 @@ final class LogDirectories implements AutoCloseable {
         }
     }
 
-    /** More often than checkpoints, because a restore after a crash is detected only up to the flushed position. */
+    /** Runs more often than checkpoints: after a crash, stale metadata is detected only up to the flushed position. */
     private void flushMetadataPositions(NodeThreads threads) {
         ScheduledExecutorService flushes = threads.single("metadata-position");
         writers.add(flushes);

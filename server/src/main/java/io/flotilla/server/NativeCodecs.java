@@ -18,7 +18,7 @@ final class NativeCodecs {
 
     private NativeCodecs() {}
 
-    /** Falls back to one of the log directories, which must be locked. Call before a codec is first used. */
+    /** Uses a log directory if java.io.tmpdir is unusable. Call after locking them, before any codec is used. */
     static void chooseDirectory(List<Path> logDirs) {
         Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
         if (allowsExecution(temporary) || System.getProperties().keySet().containsAll(PROPERTIES)) {
@@ -38,7 +38,7 @@ final class NativeCodecs {
                 temporary);
     }
 
-    /** A killed process leaves its libraries behind. */
+    /** Creates or empties the folder, since a killed process leaves its unpacked libraries behind. */
     private static boolean createEmpty(Path folder) {
         try (var files = Files.newDirectoryStream(Files.createDirectories(folder))) {
             for (Path file : files) {

@@ -34,10 +34,10 @@ import org.slf4j.LoggerFactory;
 final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-    /** A slow client occupies a thread for several seconds. */
+    /** Threads for status pages. A slow client can occupy one for several seconds. */
     private static final int HTTP_THREADS_MAX = 8;
 
-    /** Each holds one body or response that is being converted, outside the memory budget. */
+    /** Kept low: each thread holds one request or response that it is converting, outside the memory budget. */
     private static final int HTTP_API_THREADS_MAX = 2;
 
     private static final int AUTHENTICATOR_THREADS_MAX = 2;
@@ -103,7 +103,7 @@ final class Node implements AutoCloseable {
             pages.onRoleStarted("controller", controller::health, controller.metrics());
         }
         PeerTransport replication = brokerRole == null ? null : brokerRole.newReplicationTransport();
-        // The quorum does not wait for logs: after a power loss of all nodes their recovery may take minutes.
+        // Opened before log recovery ends, so that the quorum can form: after a power loss, recovery takes minutes.
         listen(
                 BrokerRegistration.INTERNAL_LISTENER,
                 builder -> ListenerOptions.configureInternal(
@@ -145,7 +145,7 @@ final class Node implements AutoCloseable {
         return security;
     }
 
-    /** Opens first, so that monitoring can tell a long recovery from a dead process. */
+    /** The HTTP listener opens before the roles start, so that monitoring can tell log recovery from a dead process. */
     private HttpApi openHttp(NodeThreads threads, Clock clock, NodeSecurity security) {
         HttpApi api = new HttpApi(
                 config.httpApi(), config.broker(), threads.onDemand("http-api", HTTP_API_THREADS_MAX), clock);

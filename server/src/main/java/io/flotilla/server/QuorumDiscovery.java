@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Determines which quorum a controller starts in. A controller without stored state queries the others first: it may be
- * configured to bootstrap a quorum that already exists, and in which it voted until its disk was lost. A voter that has
- * lost its state could undo committed decisions. Not thread-safe.
+ * Determines which quorum a controller starts in. A controller without stored state first queries the others, because
+ * it may be a voter of an existing quorum that has lost its disk. Voting again with an empty log could lose committed
+ * entries. Not thread-safe.
  */
 final class QuorumDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumDiscovery.class);
@@ -41,7 +41,7 @@ final class QuorumDiscovery {
     private static final int UNRESPONSIVE_SECONDS_MAX = 10;
     private static final int JOIN_SECONDS_MAX = 60;
 
-    /** Less than a recovery from a lost majority adds to the revision, and more than a quorum ever commits. */
+    /** A revision gap above this implies a recovery from a lost majority, which adds 2^32 to the revision. */
     private static final long RECOVERY_REVISION_GAP = 1L << 31;
 
     private final NodeConfig config;
@@ -55,7 +55,7 @@ final class QuorumDiscovery {
     }
 
     /**
-     * The id of the quorum to start in; an id in the node's storage takes precedence.
+     * The id of the quorum to start in. If the node has stored state, Raft uses the stored id instead.
      *
      * @throws IOException if this node must not start with its configuration; the message says why and what to do
      */
@@ -75,7 +75,7 @@ final class QuorumDiscovery {
             }
             boolean mayRetry = clock.nanos() - beganNanos < TimeUnit.SECONDS.toNanos(UNRESPONSIVE_SECONDS_MAX);
             if (!others.complete() && mayRetry) {
-                pause(); // a process's first call is slow on a busy host, so a timeout proves nothing
+                pause(); // a timeout does not prove that a controller is down: a first call can be slow
                 continue;
             }
             if (others.foundedOrEmpty()) {
@@ -207,7 +207,7 @@ final class QuorumDiscovery {
      * @param complete whether every controller either responded or refused the connection
      */
     private record Responses(List<IntroduceResponse> responses, boolean complete) {
-        /** Whether some controller knows the metadata, or none has stored state. */
+        /** Whether a controller reports that the cluster is bootstrapped, or none has an unapplied log. */
         boolean foundedOrEmpty() {
             return responses.stream().anyMatch(IntroduceResponse::getFounded)
                     || responses.stream().noneMatch(IntroduceResponse::getRemembering);

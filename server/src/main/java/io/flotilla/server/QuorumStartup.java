@@ -12,9 +12,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * Orders a voter's startup. An existing voter loads its metadata while the broker scans the log directories. A new
- * voter waits for the scan, since its files go in a directory that the broker must find empty. It joins just before its
- * listener opens; any earlier, it could lead a cluster that cannot reach it.
+ * Sequences a voter's startup. An existing voter loads its metadata while the broker scans the log directories. A new
+ * voter waits for the scan, because the broker must find a new directory empty. Either joins the quorum just before the
+ * internal listener opens; any earlier, it could become a leader that brokers cannot reach.
  */
 final class QuorumStartup {
     private final FutureTask<ControllerRole> task;

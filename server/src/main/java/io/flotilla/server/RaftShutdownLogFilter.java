@@ -7,7 +7,7 @@ import ch.qos.logback.core.spi.FilterReply;
 
 /**
  * Drops the error that Ratis logs when another voter calls this one while it is closing. That happens on every graceful
- * shutdown, because Ratis closes its port last. Named in logback-server.xml.
+ * shutdown, because Ratis closes its port last. Configured in logback-server.xml.
  */
 public final class RaftShutdownLogFilter extends Filter<ILoggingEvent> {
     private static final String NOT_READY = "org.apache.ratis.protocol.exceptions.ServerNotReadyException";

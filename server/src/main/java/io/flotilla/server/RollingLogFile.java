@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 
-/** Appends to a log file, and keeps earlier ones as FILE.1 to FILE.9. Each write is a whole entry. Thread-safe. */
+/** Appends to a log file, and keeps earlier ones as FILE.1 to FILE.9. Rotates only between writes. Thread-safe. */
 final class RollingLogFile extends OutputStream {
     static final int OLD_FILES_MAX = 9;
 

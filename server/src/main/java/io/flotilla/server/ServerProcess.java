@@ -27,8 +27,8 @@ public final class ServerProcess {
     }
 
     /**
-     * On a small machine, heartbeats would otherwise share an event loop with the traffic of thousands of replicas, and
-     * could queue behind it until the session expires. Call before the first connection.
+     * Raises Netty's event loop count. With few cores, heartbeats would otherwise queue behind the traffic of thousands
+     * of replicas until the session expires. Call before the first connection.
      */
     private static void spreadConnections() {
         if (System.getProperty(EVENT_LOOPS) == null) {
@@ -40,7 +40,7 @@ public final class ServerProcess {
     /**
      * Starts the node and returns when it has stopped.
      *
-     * @param from the command line; take precedence over the file
+     * @param overrides from the command line; take precedence over the file
      * @param environment variables such as FLOTILLA_LOG_DIRS, which take precedence over both
      * @return exit code: 0 after a clean stop, 1 when the node could not start
      */

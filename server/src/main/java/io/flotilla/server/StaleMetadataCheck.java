@@ -34,7 +34,7 @@ final class StaleMetadataCheck {
         return covers(metadata, "this node's log.dirs", localLogsRevision);
     }
 
-    /** The broker may follow a faster voter, or this node may be deposed; a committed no-op rules out both. */
+    /** Halts only after a no-op commits, which rules out that this node is merely lagging or has been deposed. */
     @SuppressWarnings("FutureReturnValueIgnored") // the next heartbeat retries
     void onBrokerAhead(MetadataRaft raft, CommittedMetadata metadata, int brokerId, long revision) {
         if (verifying.compareAndSet(false, true)) {

@@ -14,9 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A console appender that lets a node fail over when its output goes to a hung disk. Callers normally wait for their
- * line, so that a halt or a kill loses none, which Logback's AsyncAppender would. After a write times out they stop
- * waiting until the queue has drained. Named in logback-server.xml.
+ * A console appender that does not block the node when its output goes to a hung disk. Unlike with Logback's
+ * AsyncAppender, callers normally wait until their line is written, so a halt or a kill loses none. After a write times
+ * out, they stop waiting until the queue has drained. Configured in logback-server.xml.
  */
 public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> {
     static final int QUEUED_LINES_MAX = 10_000;
@@ -25,7 +25,7 @@ public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> 
 
     private final AtomicLong dropped = new AtomicLong();
     private final ThreadPoolExecutor writer = new ThreadPoolExecutor(
-            1, // never times out: a node that cannot create threads must still log why it halts
+            1, // a permanent thread, so that a node that cannot create threads can still log why it halts
             1,
             0,
             TimeUnit.MINUTES,
@@ -41,7 +41,7 @@ public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> 
     private String file = "";
     private FileSize maxFileSize = FileSize.valueOf("64MB");
 
-    /** Writes to this file and rotates it, instead of to standard output. Empty for none. */
+    /** Writes to this file, with rotation, instead of to standard output. Empty means standard output. */
     public void setFile(String file) {
         this.file = file;
     }

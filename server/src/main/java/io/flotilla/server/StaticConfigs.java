@@ -43,7 +43,7 @@ final class StaticConfigs implements MetadataListener {
         return new TreeMap<>(configs);
     }
 
-    /** Only the partition leader checks the batch size, so each broker may have its own limit, as in Kafka. */
+    /** This broker's own message.max.bytes. As in Kafka, it may differ by broker: only the leader checks it. */
     BrokerConfigsImage forBroker() {
         String key = BrokerConfigKey.MESSAGE_MAX_BYTES.key();
         return BrokerConfigsImage.EMPTY.with(

@@ -16,7 +16,6 @@ import java.util.function.Supplier;
 final class StatusPages {
     private final MetricsPage metrics = new MetricsPage();
     private final Health health;
-    /** By role name. */
     private final Map<String, Supplier<Health.Role>> roles = new ConcurrentSkipListMap<>();
 
     private volatile boolean stopping;

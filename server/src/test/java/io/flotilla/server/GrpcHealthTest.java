@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GrpcHealthTest {
     @ParameterizedTest
     @ValueSource(strings = {"", StreamServiceGrpc.SERVICE_NAME})
-    void aWatchFollowsReadiness(String service) {
+    void aHealthWatchReportsEachReadinessChange(String service) {
         AtomicBoolean ready = new AtomicBoolean();
         GrpcHealth health = new GrpcHealth(
                 List.of(ServerServiceDefinition.builder(StreamServiceGrpc.SERVICE_NAME)

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GrpcReflectionTest {
     @ParameterizedTest
     @ValueSource(strings = {"google.rpc.ErrorInfo", "google.rpc.RetryInfo", ServerReflectionGrpc.SERVICE_NAME})
-    void describes(String symbol) throws Exception {
+    void reflectionResolvesErrorDetailsAndItsOwnService(String symbol) throws Exception {
         ManagedChannel channel = InProcessChannels.open(GrpcReflection.definitions());
         try {
             var call = ServerReflectionGrpc.newBlockingV2Stub(channel).serverReflectionInfo();

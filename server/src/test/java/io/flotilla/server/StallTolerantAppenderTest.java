@@ -48,7 +48,7 @@ class StallTolerantAppenderTest {
 
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void aFatalFaultWaitsForItsQueuedLine() {
+    void aFatalFaultHaltsOnlyAfterItsLogLineIsWritten() {
         CompletableFuture<Boolean> thaw = new CompletableFuture<>();
         ByteArrayOutputStream output = new ByteArrayOutputStream() {
             @Override

@@ -164,7 +164,7 @@ public final class ConfigsCommand implements Callable<Integer> {
         return pairs;
     }
 
-    /** As in Kafka, the names and defaults belong to the types in the order given. */
+    /** As in Kafka, the nth --entity-name or --entity-default belongs to the nth --entity-type. */
     QuotaEntity quotaEntity() {
         Iterator<String> named = entityNames.iterator();
         Iterator<Boolean> defaults = entityDefaults.iterator();

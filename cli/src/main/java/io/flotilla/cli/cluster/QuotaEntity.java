@@ -10,13 +10,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The user, client id or pair whose quotas {@code flotilla configs} describes or alters.
+ * The user, client id or (user, client id) pair whose quotas {@code flotilla configs} describes or alters.
  *
- * @param user as in {@link QuotaKey}; null for every user
+ * @param user a name, {@link QuotaKey#DEFAULT}, empty for none, or null to match every user
  * @param clientId likewise
  */
 record QuotaEntity(@Nullable String user, @Nullable String clientId) {
-    /** As in Kafka, a user's own quotas do not include those of its pairs. */
+    /** As in Kafka, selecting a user does not match its (user, client id) quotas. */
     boolean matches(QuotaKey key) {
         return matches(user, key.user()) && matches(clientId, key.clientId());
     }

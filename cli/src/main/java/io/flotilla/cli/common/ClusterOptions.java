@@ -92,7 +92,7 @@ public final class ClusterOptions {
         return config;
     }
 
-    /** A stray backslash or a missing line break makes a password part of another key's value, which errors quote. */
+    /** Hides values that contain a password, as happens when a stray backslash joins two lines of the file. */
     private static String withoutPasswords(String problem, Map<String, String> config) {
         String safe = problem;
         for (String value : config.values()) {

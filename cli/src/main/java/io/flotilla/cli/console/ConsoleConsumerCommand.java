@@ -141,7 +141,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
                     "Kafka formatter name: DefaultMessageFormatter, or NoOpMessageFormatter, which prints " + "nothing")
     private String formatter = "";
 
-    /** Records bypass picocli's writer, which would encode them. Both end in System.out and share its error flag. */
+    /** Bypasses picocli's writer, which would re-encode the bytes. Both wrap System.out and share its error flag. */
     private final PrintStream stdout =
             new PrintStream(new BufferedOutputStream(System.out), false, StandardCharsets.UTF_8);
 

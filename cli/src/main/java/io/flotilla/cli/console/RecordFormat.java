@@ -169,7 +169,7 @@ final class RecordFormat {
         }
     }
 
-    /** JSON strings cannot hold bytes that are not UTF-8, so those are added in Base64. */
+    /** Adds the field as text, plus a Base64 field if raw bytes are not valid UTF-8, which JSON cannot hold. */
     private static void put(Map<String, Object> fields, String name, Content content, @Nullable ByteBuffer bytes)
             throws CommandFailure {
         if (bytes == null) {

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /** A report on consumer groups, as a table or as JSON. */
 interface GroupReport {
-    /** Kafka's columns. */
+    /** A table with the columns of Kafka's tool. */
     Table table();
 
     /** A map for each row. */

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 final class ReadablePartitions {
     private ReadablePartitions() {}
 
-    /** Also omits partitions in which no record matches. */
+    /** The offset of each readable partition, omitting those in which no record matches the spec. */
     static Map<TopicPartition, Long> offsets(Admin admin, Collection<TopicPartition> partitions, OffsetSpec spec) {
         Map<TopicPartition, OffsetSpec> specs = new TreeMap<>();
         Set<TopicPartition> readable = of(admin, partitions);

@@ -24,7 +24,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Starts nodes in the background, and finds them by their arguments, as Kafka's scripts do. No pid file can go stale.
+ * Starts nodes in the background. Like Kafka's scripts, it finds them by their process arguments rather than by a pid
+ * file, which could go stale.
  */
 final class NodeProcesses {
     private static final String MAIN = "io.flotilla.cli.Main";
@@ -48,7 +49,7 @@ final class NodeProcesses {
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
         builder.environment().put("FLOTILLA_LOG_FILE", log.toAbsolutePath().toString());
-        // The JDK cannot read the arguments of a process if they exceed 4 KiB.
+        // Not passed as an argument, because the JDK cannot read a process's arguments if they exceed 4 KiB.
         builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
         Process process = builder.start();
         String where = " as process " + process.pid() + "; its log is " + log;
@@ -68,13 +69,13 @@ final class NodeProcesses {
                 + (read(log, logStart) + read(output, outputStart)).strip());
     }
 
-    /** A session of its own keeps the terminal's signals from the node. macOS has only nohup. */
+    /** Uses setsid, so that the terminal's signals do not reach the node; macOS has only nohup. */
     private static List<String> command(Path file, Map<String, String> overrides) {
         List<String> command = new ArrayList<>();
         command.add(Files.isExecutable(Path.of("/usr/bin/setsid")) ? "/usr/bin/setsid" : "nohup");
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-        // The launcher keeps these from this JVM, which must not take the node's JMX or debug port.
+        // scripts/flotilla withholds these from the current JVM, which must not take the node's JMX or debug port.
         Stream.of(System.getenv().getOrDefault("FLOTILLA_OPTS", "").split("\\s+"))
                 .filter(option -> !option.isEmpty())
                 .forEach(command::add);

@@ -28,14 +28,14 @@ import picocli.CommandLine.Spec;
         },
         mixinStandardHelpOptions = true)
 public final class ServerCommand implements Callable<Integer> {
-    /** As an LSB init script's status. */
+    /** The exit code of status if no node is running, as in LSB init scripts. */
     private static final int NOT_RUNNING = 3;
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    /** Not subcommands, because a file may be named stop. */
+    /** stop and status are parameters rather than subcommands, because a config file may have such a name. */
     @Parameters(
             paramLabel = "FILE",
             arity = "0..2",

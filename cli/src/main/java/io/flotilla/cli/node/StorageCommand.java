@@ -15,14 +15,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The steps of Kafka's {@code kafka-storage.sh}. A node formats its directories by itself, so both are optional. */
+/** The random-uuid and format commands of {@code kafka-storage.sh}. Both are optional: a node formats itself. */
 @Command(name = "storage", description = "Generate a cluster id, or record one for a file that has no cluster.id.")
 public final class StorageCommand {
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    /** Without any of these, the file decides. */
+    /** Without any of these options, the config file determines the initial quorum. */
     static final class InitialQuorum {
         @Option(
                 names = {"-s", "--standalone"},

@@ -176,7 +176,7 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
         return 0;
     }
 
-    /** Table output only. For JSON, use log-dirs --describe. */
+    /** The ongoing moves between log directories. They are not in the JSON output; log-dirs --describe has them. */
     private static Table betweenLogDirs(Admin admin) {
         Table table = new Table("Topic", "Partition", "Broker", "LogDir", "FutureLogDir", "OffsetLag");
         LogDirPlan.locations(admin, List.of(), List.of()).forEach((replica, location) -> {

@@ -57,7 +57,7 @@ final class ReassignmentProgress {
                 .toList();
     }
 
-    /** The plan's brokers on which no reassignment has a replica catching up, so that they need no throttle. */
+    /** The plan's brokers that no longer need a throttle, because none of their new replicas is still catching up. */
     Set<Integer> settledBrokers() {
         Set<Integer> brokers = new TreeSet<>();
         targets.values().forEach(brokers::addAll);

@@ -104,7 +104,7 @@ final class ReplicaPlan {
         return after.size() >= before.size();
     }
 
-    /** Reorders replicas until no preferred leader leads two partitions more than another replica of its partition. */
+    /** Changes preferred leaders until none leads at least two more partitions than another replica's broker does. */
     private void evenLeaders(Map<TopicPartition, List<Integer>> plan) {
         plan.values().forEach(brokers -> leaders.computeIfPresent(brokers.get(0), (id, count) -> count + 1));
         boolean moved = true;

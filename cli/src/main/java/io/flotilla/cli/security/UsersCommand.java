@@ -101,7 +101,7 @@ public final class UsersCommand implements Callable<Integer> {
         try {
             ScramCredential.checkIterations(iterations);
             if (user != null && (user.startsWith(Acl.USER) || (action.create && user.contains(":")))) {
-                // Flotilla's clients log in with HTTP's Basic scheme, which cannot carry a colon.
+                // Flotilla's clients use HTTP Basic authentication, where a user name cannot contain a colon.
                 throw usage("user name '" + user + "' contains a colon; give it without User:");
             }
             if (user != null) {

@@ -30,7 +30,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Creates, lists, describes and deletes topics. */
+/** Creates, lists, describes, alters and deletes topics, and verifies their replicas. */
 @Command(
         name = "topics",
         description = "Create, list, describe, alter or delete topics.",

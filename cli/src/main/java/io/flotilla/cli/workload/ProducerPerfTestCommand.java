@@ -40,7 +40,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 public final class ProducerPerfTestCommand implements Callable<Integer> {
     private static final Clock CLOCK = new SystemClock();
-    /** Every run sends the same bytes. */
+    /** Fixed, so that every run sends the same bytes. */
     private static final long SEED = 0;
 
     private static final int PAYLOAD_MEBIBYTES_MAX = 128;

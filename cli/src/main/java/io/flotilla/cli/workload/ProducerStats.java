@@ -13,7 +13,7 @@ import org.HdrHistogram.Histogram;
  * Throughput and latency statistics. Thread-safe: the producer's thread writes them and the tool's thread reads them.
  */
 final class ProducerStats {
-    /** Longer latencies count as this in the percentiles. */
+    /** The percentiles cap longer latencies at this value. */
     private static final int LATENCY_MS_MAX = 600_000;
 
     private static final double BYTES_PER_MB = 1024.0 * 1024.0;

@@ -15,7 +15,7 @@ import picocli.CommandLine;
 /** The entity options of configs name quotas as they do in kafka-configs.sh. */
 class QuotaEntityTest {
     @Test
-    void namesAndDefaultsBelongToTheTypesInOrder() {
+    void entityNamesAndDefaultsArePairedWithEntityTypesInOrder() {
         assertThat(parse("--entity-type clients --entity-default --entity-type users --entity-name alice"))
                 .isEqualTo(new QuotaEntity("alice", QuotaKey.DEFAULT));
         assertThat(parse("--entity-type users --entity-type clients --entity-name alice --entity-name app"))
@@ -23,7 +23,7 @@ class QuotaEntityTest {
     }
 
     @Test
-    void aTypeWithoutANameSelectsAllOfThatTypeButNoPairs() {
+    void entityTypeUsersWithoutANameMatchesAllUserQuotasButNoneWithAClientId() {
         QuotaEntity users = parse("--entity-type users");
 
         assertThat(users.matches(new QuotaKey("alice", "", MAX_CONNECTIONS))).isTrue();

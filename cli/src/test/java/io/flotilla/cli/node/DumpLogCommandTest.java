@@ -91,7 +91,7 @@ class DumpLogCommandTest {
     }
 
     @Test
-    void jsonIsAnObjectForEachLine() throws IOException {
+    void jsonOutputHasOneObjectPerLine() throws IOException {
         assertThat(run(directory, "--deep", "--output", "json")).isZero();
         List<JsonNode> lines = new ArrayList<>();
         for (String line : output.toString().lines().toList()) {

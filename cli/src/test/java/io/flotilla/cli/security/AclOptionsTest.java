@@ -10,10 +10,10 @@ import io.flotilla.model.security.ResourcePattern;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** The options of kafka-acls.sh select the ACLs that they select in Kafka. */
+/** The options select the same ACLs as they do in kafka-acls.sh. */
 class AclOptionsTest {
     @Test
-    void rolesExpandToTheirOperations() {
+    void producerAndConsumerOptionsExpandToTheirOperations() {
         assertThat(parse("--producer --idempotent --consumer --topic t --group g --allow-principal User:a")
                         .toAdd())
                 .map(acl -> acl.pattern().name() + " " + acl.operation())
@@ -22,7 +22,7 @@ class AclOptionsTest {
     }
 
     @Test
-    void operationsHaveKafkasSpellingInAnyCase() {
+    void operationNamesAreKafkasAndCaseInsensitive() {
         assertThat(parse("--cluster --deny-principal User:a --operation describeCONFIGS")
                         .toAdd())
                 .map(Acl::operation)

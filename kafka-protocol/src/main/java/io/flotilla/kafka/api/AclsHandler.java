@@ -33,7 +33,7 @@ import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
-/** Creates, describes and deletes ACLs. An invalid ACL fails alone. */
+/** Creates, describes and deletes ACLs. An invalid ACL does not fail the others. */
 record AclsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
@@ -142,7 +142,7 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                                 .toList()));
     }
 
-    /** Empty if nothing can match: it has an empty name, or an unknown value. */
+    /** Converts a Kafka ACL filter. Empty if it can match nothing, because of an empty string or an unknown code. */
     private static Optional<AclFilter> filter(
             byte type,
             byte pattern,

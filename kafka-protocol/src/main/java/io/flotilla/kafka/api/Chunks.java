@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Splits a Kafka request that has more entries than the request layer takes in one call, or none. */
+/** Splits the entries of a Kafka request into chunks that the request layer accepts in one call. */
 final class Chunks {
     /** The most reassignments, extended topics, ACLs, credentials or quotas in one controller command. */
     private static final int CHANGES_MAX = 1_000;
@@ -23,7 +23,7 @@ final class Chunks {
                 .thenApply(results -> results.stream().flatMap(List::stream).toList());
     }
 
-    /** Splits changes for the controller. No changes make one empty call, which still checks the caller's ACLs. */
+    /** Splits changes for the controller. An empty list still makes one call, so that the caller is authorized. */
     static <Q, R> CompletableFuture<List<R>> runChanges(
             List<Q> changes, Function<List<Q>, CompletionStage<List<R>>> call) {
         return changes.isEmpty() ? call.apply(changes).toCompletableFuture() : run(changes, CHANGES_MAX, call);

@@ -125,7 +125,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
         });
     }
 
-    /** A resource that is named twice is described once: a broker's configs are a thousand times its name. */
+    /** Describes a repeated resource only once, so that a small request cannot cause a huge response. */
     private CompletionStage<DescribeConfigsResponseData> describe(DescribeConfigsRequestData body) {
         Map<Map.Entry<Byte, String>, DescribeConfigsResource> distinct = new LinkedHashMap<>();
         body.resources()

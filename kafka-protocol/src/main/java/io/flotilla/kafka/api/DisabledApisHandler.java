@@ -6,8 +6,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Rejects the requests of features that Flotilla lacks, as Kafka does for a disabled feature. They are advertised
- * because franz-go takes a broker for the last Kafka version whose every API it lists: 0.10 without transactions.
+ * Rejects the requests of features that Flotilla lacks, as Kafka does for a disabled feature. The APIs are advertised
+ * because franz-go infers the broker's version from its API list, and would assume 0.10 without them.
  */
 final class DisabledApisHandler {
     private static final String NO_TRANSACTIONS = "Flotilla has no transactions";

@@ -17,7 +17,7 @@ final class Features {
 
     private Features() {}
 
-    /** Finalized features are unknown until the broker has metadata. The level only rises, so it is their epoch. */
+    /** Omits finalized features until the broker has metadata. Their epoch is the feature level, which only rises. */
     static void addTo(ApiVersionsResponseData response, MetadataImage image) {
         FIXED.forEach((name, level) -> addSupported(response, name, level, level));
         addSupported(response, FEATURE_LEVEL, FeatureRange.CURRENT.min(), FeatureRange.CURRENT.max());

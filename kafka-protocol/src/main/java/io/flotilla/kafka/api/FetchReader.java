@@ -14,7 +14,7 @@ final class FetchReader {
     /** What {@link #tryRead} returns if the response has to be filled by {@link #read}. */
     static final int DECLINED = -1;
 
-    /** Bounds a response that holds no memory; the default of Kafka's {@code fetch.max.bytes} broker setting. */
+    /** Also caps a response that is sent from files. The default of Kafka's {@code fetch.max.bytes} broker setting. */
     static final int RESPONSE_BYTES_MAX = 55 << 20;
 
     private static final int ON_LOOP_VERIFY_BYTES_MAX = 1 << 20;
@@ -31,7 +31,7 @@ final class FetchReader {
         this.records = records;
     }
 
-    /** Whether an event loop may call {@link #tryRead}: the slices are in the page cache, and few need a checksum. */
+    /** Whether {@link #tryRead} may run on an event loop: the slices are cached, and few bytes need checksumming. */
     boolean isQuick(Request request, List<FetchedPartition> ready) {
         SliceReader.Options options = options(request);
         long nowNanos = context.nowNanos();
@@ -47,9 +47,8 @@ final class FetchReader {
     }
 
     /**
-     * Fills the response if the slices need no conversion and their buffers fit the memory allowance. Batches that go
-     * out from the file take no memory, so only the client's limit and its quota bound them. Blocks unless it
-     * {@link #isQuick}.
+     * Fills the response if the slices need no conversion and their buffers fit the memory allowance. Batches sent with
+     * sendfile do not count against the allowance. May block unless {@link #isQuick} is true.
      *
      * @param ready the partitions that have batches, in request order
      * @return the size of the records, or {@link #DECLINED}
@@ -57,7 +56,7 @@ final class FetchReader {
     int tryRead(Request request, List<FetchedPartition> ready, long quotaBytes, int allowanceBytes) {
         int bytesMax = (int) Math.max(1, Math.min(quotaBytes, Math.min(request.maxBytes, RESPONSE_BYTES_MAX)));
         if (bytesMax < request.maxBytes && availableBytes(ready) > bytesMax) {
-            return DECLINED; // the partitions have to share the broker's limit
+            return DECLINED; // the quota or the broker's limit applies, and must be divided among the partitions
         }
         SliceReader.Options options = options(request);
         long nowNanos = context.nowNanos();
@@ -82,7 +81,7 @@ final class FetchReader {
     /**
      * Fills the response from these partitions in order, and returns the size of the records. Blocks.
      *
-     * @param shared whether every partition is to get a part of {@code bytesMax}
+     * @param shared whether to divide {@code bytesMax} among the partitions, in proportion to their available bytes
      */
     int read(Request request, List<FetchedPartition> ready, int bytesMax, boolean shared) {
         SliceReader.Options options = options(request);
@@ -94,10 +93,10 @@ final class FetchReader {
         for (FetchedPartition partition : ready) {
             int left = bytesMax - bytes;
             int available = partition.availableBytes();
-            // Decompression makes the slices outgrow the response; each is then cut in proportion.
+            // Decompressed batches may not all fit, so each partition gets a proportional share of what is left.
             int share = shared ? (int) ((long) left * available / unreadBytes) : left;
             unreadBytes -= available;
-            // A slice is read whole and gets a buffer, even if little or none of it turns out to fit.
+            // Skips a slice of which little would fit: it would still be read whole into a buffer.
             boolean worthReading = left >= Math.min(available, bytesMax / 4) && readBytes + available <= 2L * bytesMax;
             if (bytes == 0 || worthReading) {
                 readBytes += available;

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The order in which the partitions of one connection share a capped fetch response. Not every client rotates its
- * partitions, and rotating by a fixed step could cancel out the rotation of one that does. Used by one fetch at a time.
+ * Orders a connection's partitions, least recently served first, for fetches that the broker's size limit cuts short.
+ * Not every client rotates them, and a fixed rotation could cancel out a client's own. Used by one fetch at a time.
  */
 final class FetchRotation {
     private static final int PARTITIONS_MAX = 10_000;
@@ -23,7 +23,7 @@ final class FetchRotation {
         return Comparator.comparingLong(partition -> lastServed.getOrDefault(partition.key(), 0L));
     }
 
-    /** The first partition of a response may have got more than the others, so it goes last. */
+    /** Records the served partitions. The first may have received more than the others, so it goes last next time. */
     void onServed(List<FetchedPartition> served) {
         if (lastServed.size() > PARTITIONS_MAX) {
             lastServed.clear();

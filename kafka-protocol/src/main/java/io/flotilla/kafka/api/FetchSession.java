@@ -21,12 +21,12 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions that a client fetches (KIP-227). A request visits only the active ones. A partition leaves them once
- * the client has been sent its high watermark and fetches from there, and returns when its watch reports a change, the
- * client names it again, or the metadata changes.
+ * The partitions that a client fetches (KIP-227). A request polls only the active partitions. A partition becomes
+ * inactive once the client has been sent its high watermark and fetches from there. It becomes active again when its
+ * watch reports a change, a request names it, or the metadata changes.
  *
- * <p>A fetch without a session uses one that is never cached. Used by one request at a time, and closed by the
- * {@link FetchSessionCache}.
+ * <p>A fetch without a session uses one that is never cached. Used by one request at a time, and closed by the {@link
+ * FetchSessionCache}.
  */
 final class FetchSession {
     private static final Comparator<SessionPartition> READ_ORDER =
@@ -41,7 +41,7 @@ final class FetchSession {
     private Map<SessionPartition.Key, SessionPartition> partitions = new HashMap<>();
     private List<SessionPartition> active = new ArrayList<>();
 
-    /** Added to by the partitions' loops, once per poll of a partition at most. */
+    /** Partitions whose watch has fired. The partition loops add each one at most once per poll. */
     private final Queue<SessionPartition> changed = new ConcurrentLinkedQueue<>();
 
     private volatile @Nullable Runnable waiter;
@@ -49,7 +49,7 @@ final class FetchSession {
     private int peakSize;
     private boolean hasInvalidName;
 
-    // What the idle partitions were resolved and authorized with.
+    // The metadata revision, ACLs and client address with which the idle partitions were last polled.
     private long revision;
     private @Nullable AclsImage acls;
     private String host = "";
@@ -63,7 +63,7 @@ final class FetchSession {
         return partitions.size();
     }
 
-    /** False once the session has held a name whose length would break the cache's memory bound. */
+    /** False once a request has named an overlong topic, which would break the cache's memory bound. */
     boolean isCacheable() {
         return !hasInvalidName;
     }
@@ -176,7 +176,7 @@ final class FetchSession {
         return partition.onResponse(result) || hasRecords || !incremental;
     }
 
-    /** Drops what belongs to the request, and the partitions that {@link #onResponse} has deactivated. */
+    /** Clears the per-request state, and removes from the active list what {@link #onResponse} has deactivated. */
     void endRequest() {
         waiter = null;
         List<SessionPartition> remaining = new ArrayList<>();

@@ -13,9 +13,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broker's fetch sessions (KIP-227), limited in their number and in their partitions. As in Kafka, a session stays
- * until its client closes it or another needs its place: then one that was unused for two minutes is evicted, or else
- * the smallest that is older than two minutes, if it is smaller than the new one. Thread-safe.
+ * A broker's fetch sessions (KIP-227), with limits on the number of sessions and of partitions. As in Kafka, a session
+ * stays until its client closes it or another needs its place: then one that was unused for two minutes is evicted, or
+ * else the smallest that is older than two minutes, if it is smaller than the new one. Thread-safe.
  */
 public final class FetchSessionCache {
     static final long EVICTION_NANOS = TimeUnit.MINUTES.toNanos(2);
@@ -25,7 +25,7 @@ public final class FetchSessionCache {
 
     static final int FINAL_EPOCH = -1;
 
-    /** A cached partition takes about 300 bytes, and less than 1 KiB with the longest topic name to itself. */
+    /** One partition is cached per this much network memory. It takes about 300 bytes, and always under 1 KiB. */
     private static final int NETWORK_BYTES_PER_PARTITION = 4 << 10;
 
     private final int slotsMax;
@@ -69,7 +69,7 @@ public final class FetchSessionCache {
         this.clock = clock;
     }
 
-    /** The limit on cached partitions that goes with a network.memory.max.bytes. */
+    /** Derives the limit on cached partitions from network.memory.max.bytes. */
     public static long partitionsFor(long networkMemoryBytes) {
         return networkMemoryBytes / NETWORK_BYTES_PER_PARTITION;
     }
@@ -141,7 +141,7 @@ public final class FetchSessionCache {
         return new Opened(slot.session, Errors.NONE);
     }
 
-    /** Another principal's session does not exist for the caller. */
+    /** Null if the session does not exist or belongs to another principal. */
     private @Nullable Slot find(int id, String principal) {
         Slot slot = slots.get(id);
         return slot != null && slot.session.principal.equals(principal) ? slot : null;
@@ -159,7 +159,7 @@ public final class FetchSessionCache {
         }
     }
 
-    /** Counts the session's current size; returns false if it is no longer cached, as when that does not fit. */
+    /** Updates the session's partition count. Returns false if the session was evicted, or no longer fits. */
     private synchronized boolean resize(FetchSession session) {
         Slot slot = slotOf(session);
         if (slot == null || (slot.size == session.size() && session.isCacheable())) {

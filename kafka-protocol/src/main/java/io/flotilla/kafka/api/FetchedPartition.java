@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class FetchedPartition {
     private static final short LEADER_HINT_VERSION = 16;
 
-    /** Stored batches are about 100 bytes larger than those that are sent, so a slice may exceed the limit by this. */
+    /** How far a slice may exceed the fetch limit: a batch is about 100 bytes larger on disk than in a response. */
     static final int FRAMING_BYTES = 4 << 10;
 
     final SessionPartition wanted;
@@ -26,7 +26,7 @@ final class FetchedPartition {
     private final int bytesMax;
     private final short version;
 
-    /** The client's, unless {@link #skipEmptyBatches} has advanced it. */
+    /** The client's fetch offset, unless {@link #skipEmptyBatches} has advanced it. */
     private long fetchOffset;
 
     /** Open between {@link #onResult} and {@link #release}. */
@@ -54,7 +54,7 @@ final class FetchedPartition {
         return wanted.key;
     }
 
-    /** Forgets the last result, and asks for what is available now. */
+    /** Clears the last result, and returns the parameters for the next poll. */
     PollParams poll(int shareBytes, boolean onLoop) {
         StoredRecords.release(response.setErrorCode(Errors.NONE.code()));
         int maxBytes = (int) Math.min((long) bytesMax + FRAMING_BYTES, shareBytes);
@@ -84,7 +84,7 @@ final class FetchedPartition {
         return slice == null ? 0 : slice.length();
     }
 
-    /** Whether waiting is pointless: it failed, or its slice already ends at a size limit or with a segment. */
+    /** Whether waiting cannot add records: the poll failed, or the slice ends below the high watermark. */
     boolean isComplete() {
         return response.errorCode() != Errors.NONE.code() || nextOffset < response.highWatermark();
     }
@@ -103,8 +103,8 @@ final class FetchedPartition {
     }
 
     /**
-     * Puts the available batches that fit into the response, and returns their size. Batches before a bad one are
-     * returned; the next fetch starts at it and fails. Blocks as {@link SliceReader#read} does.
+     * Puts the available batches that fit into the response, and returns their size. Stops before a corrupt batch, on
+     * which the next fetch then fails. Blocks as {@link SliceReader#read} does.
      *
      * @param shareBytes limits all batches but the first
      * @param atLeastOne whether to take the first batch even if it exceeds the limits (KIP-74)
@@ -124,8 +124,8 @@ final class FetchedPartition {
     }
 
     /**
-     * Moves past batches that compaction has emptied, if there was nothing else, and returns whether it did. kafkajs
-     * would fetch them again forever.
+     * If the last read found only batches that compaction has emptied, advances the fetch offset past them and returns
+     * true. kafkajs would otherwise fetch them forever.
      */
     boolean skipEmptyBatches() {
         if (!onlyEmptyBatches) {

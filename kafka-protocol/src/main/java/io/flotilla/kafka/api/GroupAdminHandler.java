@@ -166,7 +166,7 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
                         .toList());
     }
 
-    /** For monitoring tools that do not know ConsumerGroupDescribe. */
+    /** Describes a consumer-protocol group as a classic one, for tools that do not use ConsumerGroupDescribe. */
     private static DescribedGroup asClassic(GroupDescription group) {
         ClassicState state = switch (group.state()) {
             case EMPTY -> ClassicState.EMPTY;

@@ -51,7 +51,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Handles OffsetCommit, OffsetFetch and OffsetDelete on the offsets that native groups use. */
+/** Handles OffsetCommit, OffsetFetch and OffsetDelete. Kafka and gRPC clients share the same committed offsets. */
 record GroupOffsetsHandler(KafkaContext context) {
     private static final short MEMBER_EPOCH_VERSION = 9;
     private static final short GROUP_ERROR_VERSION = 2;
@@ -221,11 +221,11 @@ record GroupOffsetsHandler(KafkaContext context) {
                 : Errors.NONE;
     }
 
-    /** The topics of one group's OffsetFetch response, named as the request's version names them. */
+    /** The topics of one group's OffsetFetch response, keyed by name or by id, depending on the request version. */
     private static final class FetchedTopics {
         private final Map<NamedTopic, SortedMap<Integer, OffsetFetchResponsePartitions>> topics = new LinkedHashMap<>();
 
-        /** A partition's entry, at first without an offset. */
+        /** Returns the partition's entry, creating it with offset -1 if it is absent. */
         OffsetFetchResponsePartitions entry(NamedTopic topic, int partition) {
             return topics.computeIfAbsent(topic, absent -> new TreeMap<>())
                     .computeIfAbsent(

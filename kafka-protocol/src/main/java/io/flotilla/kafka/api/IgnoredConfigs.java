@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops the config changes that Kafka accepts and that have no effect here, if the controller cannot store them. In the
- * maps, a null value deletes its key.
+ * Drops changes to Kafka configs that have no effect in Flotilla and that the controller cannot store, so that the
+ * request still succeeds. In the maps, a null value deletes its key.
  */
 final class IgnoredConfigs {
     /** Internal to Kafka, or removed in Kafka 4.0 but still brought along by mirrored topics. */
@@ -42,7 +42,7 @@ final class IgnoredConfigs {
                 ignored.add(name);
             }
             if (key.isPresent() && key.get().featureLevel() <= featureLevel) {
-                kept.put(name, null); // an older value must not stay behind
+                kept.put(name, null); // deletes any previously stored value
             }
         });
         warn(ignored, topic, log);

@@ -13,10 +13,10 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Lists the records for which the batches of one produce request were rejected (KIP-467). Thread-safe. */
 final class InvalidRecords {
-    /** A record can be much smaller than its error. */
+    /** Bounds the response, since a record error can be much larger than its record. */
     private static final int LISTED_MAX = 1_000;
 
-    /** For the others, clients report the message of the partition. */
+    /** Only this many record errors get a message; for the rest, clients show the partition's error message. */
     private static final int MESSAGES_MAX = 20;
 
     private final AtomicInteger found = new AtomicInteger();

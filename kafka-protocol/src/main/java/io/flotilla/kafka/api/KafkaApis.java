@@ -39,7 +39,7 @@ public final class KafkaApis {
     private final FetchRotation rotation = new FetchRotation();
     private final StaleMetadataFilter staleMetadata;
 
-    /** Clients that are not Kafka's own send another name, or none. */
+    /** Whether the ApiVersions request named Apache Kafka's Java client as the client software. */
     private boolean javaClient;
 
     /**
@@ -56,7 +56,7 @@ public final class KafkaApis {
         this.staleMetadata = new StaleMetadataFilter(context);
     }
 
-    /** Whether the client was sent to other brokers. Older librdkafka leaves only once the connection closes. */
+    /** Whether Metadata has omitted this broker. The connection must then close, or older librdkafka keeps using it. */
     public boolean hasRedirected() {
         return staleMetadata.hasRedirected();
     }
@@ -160,8 +160,8 @@ public final class KafkaApis {
     }
 
     /**
-     * The code with which this client fails at once and shows the broker's message. The Java client hides the message
-     * of an authorization error, and librdkafka retries every other.
+     * The error code that makes this client fail at once and show the broker's message. The Java client hides the
+     * message of an authorization error, and librdkafka retries every other error.
      */
     private Errors noTransactions() {
         return javaClient ? Errors.UNSUPPORTED_VERSION : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;

@@ -22,7 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The parts of a broker that serve Kafka requests. Names no Kafka class, so that startup does not wait for them.
+ * The parts of a broker that serve Kafka requests. References no Kafka class, so startup need not load any.
  *
  * @param messages holds produced batches until they are appended
  * @param converters validates and converts compressed produce requests, and may block; not owned
@@ -96,7 +96,7 @@ public record KafkaContext(
         return data.clock().nanos();
     }
 
-    /** Applies a request's timeout. Kafka takes 0 to mean "do not wait"; this waits for the default time. */
+    /** Applies a request's timeout. In Kafka, 0 means "do not wait"; here it selects the default timeout. */
     CallContext within(CallContext caller, int timeoutMs) {
         return timeoutMs > 0 ? caller.until(nowNanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs)) : caller;
     }

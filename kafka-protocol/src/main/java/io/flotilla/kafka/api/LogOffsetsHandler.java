@@ -107,7 +107,7 @@ record LogOffsetsHandler(KafkaContext context) {
         return query.build();
     }
 
-    /** Without tiered storage there is no such offset, but the caller and the leader are still checked. */
+    /** These queries never find an offset, but still run, so that authorization and leadership are checked. */
     private static boolean isTiered(long timestamp) {
         return timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD;
     }
@@ -165,7 +165,8 @@ record LogOffsetsHandler(KafkaContext context) {
     }
 
     /**
-     * An epoch that retention has deleted ends at the log start. Given -1, the Java consumer would reset its position.
+     * For an epoch that retention has deleted, returns the log start offset under the requested epoch. Returning -1
+     * would make the Java consumer reset its position.
      */
     private static void fill(EpochEndOffset result, EpochResult end, int requestedEpoch) {
         if (end.hasError()) {

@@ -37,12 +37,12 @@ import org.apache.kafka.common.requests.ApiError;
 
 /** Handles Metadata and DescribeCluster from this broker's copy of the metadata. */
 record MetadataHandler(KafkaContext context) {
-    /** After this, a broker without metadata closes the connection, and the client tries another. */
+    /** How long to wait for topic creation, or for the first metadata; without that, the connection is closed. */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final short TOPIC_ID_VERSION = 12;
 
-    /** Per request; the client retries for the others. */
+    /** The most topics that one request creates; the client's retries create the rest. */
     private static final int AUTO_CREATED_MAX = 100;
 
     CompletableFuture<MetadataResponseData> metadata(KafkaRequest request, CallContext caller) {
@@ -153,7 +153,7 @@ record MetadataHandler(KafkaContext context) {
                 : response;
     }
 
-    /** Clients send admin requests there, so as in KRaft it is a live broker and not the active controller. */
+    /** As in KRaft, this is a live broker and not the active controller, because clients send admin requests to it. */
     private int controllerId(MetadataImage image) {
         return LiveBroker.find(image, context.brokerId())
                 .or(() -> LiveBroker.all(image).stream().findFirst())

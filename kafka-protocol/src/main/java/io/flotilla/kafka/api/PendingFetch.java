@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One fetch request. It polls the active partitions of its session. If they have less than {@code min_bytes}, it waits
  * until a partition changes, then polls again. One thread at a time runs it: the connection's event loop, or a reader
- * from the first read that may block.
+ * thread once a step may block.
  */
 final class PendingFetch {
     private static final short TOPIC_ID_VERSION = 13;
@@ -54,7 +54,7 @@ final class PendingFetch {
     private final FetchSession session;
     private final long arrivedNanos;
 
-    /** Those of the session's active partitions, in its order. */
+    /** One for each active partition of the session, in read order. */
     private final List<FetchedPartition> partitions = new ArrayList<>();
 
     private final FetchResponseData response = new FetchResponseData();
@@ -66,10 +66,10 @@ final class PendingFetch {
     /** Whether the current step runs on a reader, where it may block. */
     private boolean onReader;
 
-    /** A read from a published log failed, so the next poll goes through the partitions' loops. */
+    /** Reading a {@link CommittedLog} directly has failed, so the next poll goes through the partition loops. */
     private boolean readFailed;
 
-    /** By how much the last read found the available batches to be larger on disk than in the response. */
+    /** The available bytes on disk minus their size in the response, as of the last read; excluded from min_bytes. */
     private long framingBytes;
 
     private PendingFetch(
@@ -119,7 +119,7 @@ final class PendingFetch {
         return fetch.result;
     }
 
-    /** One second of the quota, so that a response causes only a short pause. */
+    /** Caps a response at one second of the consumer's byte quota, so that it causes only a short throttle. */
     private long quotaBytes() {
         return context.security()
                 .quotas()
@@ -210,7 +210,7 @@ final class PendingFetch {
             onRead(bytes, bytesMax);
         } else if (isCapped(bytesMax) && partitionBytesMax == bytesMax && shareBytes(bytesMax) < bytesMax) {
             int shareBytes = shareBytes(bytesMax);
-            release(); // slices are read whole, so get smaller ones
+            release(); // slices are read whole, so poll again for smaller ones
             poll(bytesMax, shareBytes);
         } else if (context.budget().makeRoom(expectedBytes(bytesMax))) {
             boolean shared = isCapped(bytesMax);
@@ -222,7 +222,7 @@ final class PendingFetch {
         }
     }
 
-    /** A client expects its own limit to be filled in request order (KIP-74), but knows nothing of the broker's. */
+    /** Whether the broker's limit is below the client's. Partitions then share it instead of filling it in order. */
     private boolean isCapped(int bytesMax) {
         return bytesMax < body.maxBytes();
     }
@@ -244,7 +244,7 @@ final class PendingFetch {
         return bytesMax;
     }
 
-    /** The first batch may exceed the limit. */
+    /** The memory to make room for: the limit, or the largest slice, since the first batch may exceed the limit. */
     private int expectedBytes(int bytesMax) {
         return partitions.stream().mapToInt(FetchedPartition::availableBytes).reduce(bytesMax, Math::max);
     }
@@ -264,7 +264,7 @@ final class PendingFetch {
         }));
     }
 
-    /** Responds on the event loop, like cancellation, so that the records cannot be lost between the two. */
+    /** Responds on the event loop, where cancellation also runs, so that a race cannot leak the records. */
     private void onRead(int bytes, int bytesMax) {
         if (onReader) {
             continueOn(loop, () -> onRead(bytes, bytesMax));
@@ -338,7 +338,7 @@ final class PendingFetch {
                                 .setRack(broker.rack())));
         context.data().events().onFetched(context.nowNanos() - arrivedNanos);
         response.setSessionId(session.id);
-        context.fetchSessions().release(session); // first: the client's next request needs it
+        context.fetchSessions().release(session); // before responding: the client's next request needs it
         result.complete(response);
     }
 
@@ -430,7 +430,7 @@ final class PendingFetch {
             }
         }
 
-        /** Takes slices in the order in which they will fill the response, and no more than it can use. */
+        /** Opens slices in the order in which they will fill the response, until it has enough bytes. */
         private void read() {
             long bytesLeft = Math.max(0, Math.min(body.maxBytes(), FetchReader.RESPONSE_BYTES_MAX)) + (long) bytesMax;
             if (partitionBytesMax < bytesMax) {
@@ -485,7 +485,7 @@ final class PendingFetch {
             return log != null && params != null && !log.view().isCached(params.offset(), params.maxBytes(), nowNanos);
         }
 
-        /** Finds the batches, if the partition is readable. Returns false if that failed. */
+        /** Reads the offsets, and a slice if requested, unless the poll has a result. Returns false on failure. */
         boolean read(boolean withRecords) {
             if (log == null || params == null) {
                 return true;

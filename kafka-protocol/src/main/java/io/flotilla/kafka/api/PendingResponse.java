@@ -8,8 +8,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 /**
  * The progress of one request. The futures complete on any thread.
  *
- * @param submitted the frame is no longer needed, and the next produce request may start
- * @param consumed the records are no longer in memory
+ * @param submitted completes when the frame is no longer needed, and the next produce request may start
+ * @param consumed completes when the request's records are no longer in memory
  * @param response empty if the client expects none. A failure closes the connection; cancelling stops any waiting
  */
 public record PendingResponse(

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates produce requests and submits their batches. One per connection; handles one request at a time. */
 final class ProduceHandler {
-    /** The most that a connection validates, and that it decompresses, before it yields the event loop. */
+    /** Caps both the bytes that one request validates on the event loop, and those decompressed there in a row. */
     private static final int ON_LOOP_BYTES_MAX = 1 << 20;
 
     private static final short ZSTD_VERSION = 7;
@@ -60,8 +60,8 @@ final class ProduceHandler {
     private final ProducePipeline pipeline = new ProducePipeline();
 
     /**
-     * Decompressed on the event loop since the last hand-off. Starts at the limit, so that a converter thread loads the
-     * codec's native library.
+     * Bytes decompressed on the event loop since work last went to a converter thread. Starts at the limit, so that a
+     * converter thread, not the event loop, loads the codec's native library.
      */
     private int loopDecompressedBytes = ON_LOOP_BYTES_MAX;
 
@@ -216,7 +216,7 @@ final class ProduceHandler {
         private boolean hasAppendTime;
         private ProducePipeline.@Nullable Batch pipelined;
 
-        /** While set, the entry is kept, to find the records that break them. */
+        /** The rules that the batch violated. If set, the entry is kept so its invalid records can be listed. */
         private @Nullable RecordRules brokenRules;
 
         Append(
@@ -266,7 +266,7 @@ final class ProduceHandler {
             api.produceKafka(request.build(), batch, origin, caller, arrivedNanos, this);
         }
 
-        /** Copies the batch to direct memory, behind room for the fields of its entry. */
+        /** Copies the batch to direct memory, after a gap for the log entry's header, and wraps it as an entry. */
         private ByteBuffer wrap(KafkaBatchValidator.Valid valid) {
             int prefix = KafkaBatch.prefixBytes(receivedBytes);
             lease = context.messages().allocate(prefix + receivedBytes);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * failed and will be retried, this one must neither overtake it nor get a sequence error. Thread-safe.
  */
 final class ProducePipeline {
-    /** Beyond this, a batch is treated as if it had no predecessor, as Kafka treats every batch. */
+    /** Beyond this many, old entries are evicted, and their next batch is treated as having no predecessor. */
     private static final int PARTITIONS_MAX = 1_024;
 
     /** The last batch of each producer and partition, while it is in flight or awaits its retry. */
@@ -22,7 +22,7 @@ final class ProducePipeline {
             .<Key, Batch>build()
             .asMap();
 
-    /** The topic is hashed because its name is unchecked input. */
+    /** Holds a hash of the topic, because its name is unvalidated client input of any length. */
     private record Key(int topicHash, int partition, long producerId, int producerEpoch) {}
 
     /** Adds the connection's next batch. A retry has no predecessor, because clients resend from their oldest batch. */
@@ -42,7 +42,7 @@ final class ProducePipeline {
         private final int baseSequence;
         private final AtomicBoolean retriable = new AtomicBoolean();
 
-        /** Only the flag, so that a connection's batches do not form a chain in memory. */
+        /** The previous batch's flag. Referencing the batch itself would keep every earlier batch in memory. */
         private final @Nullable AtomicBoolean previousRetriable;
 
         private Batch(Key key, int baseSequence, @Nullable AtomicBoolean previousRetriable) {

@@ -14,7 +14,7 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.Node;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.NodeCollection;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 
-/** Handles DescribeQuorum. Raft indexes take the place of offsets, and terms that of epochs. */
+/** Handles DescribeQuorum. Reports Raft indexes as offsets, and terms as epochs. */
 record QuorumHandler(KafkaContext context) {
     private static final short NODES_VERSION = 2;
 

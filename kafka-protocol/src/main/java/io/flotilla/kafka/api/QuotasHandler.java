@@ -25,7 +25,7 @@ import org.apache.kafka.common.message.DescribeClientQuotasResponseData.EntryDat
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Describes and alters the quotas of users and client ids (KIP-546). An invalid entry fails alone. */
+/** Describes and alters the quotas of users and client ids (KIP-546). An invalid entry does not fail the others. */
 record QuotasHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     private static final String USER = "user";
     private static final String CLIENT_ID = "client-id";
@@ -119,7 +119,7 @@ record QuotasHandler(KafkaContext context, KafkaRequest request, CallContext cal
                 .thenApply(altered -> response);
     }
 
-    /** Throws IllegalArgumentException for an invalid entry. Deleting a quota that cannot exist changes nothing. */
+    /** Throws IllegalArgumentException for an invalid entry. Ignores the removal of an unknown quota key. */
     private static List<ClientQuota> changes(AlterClientQuotasRequestData.EntryData entry) {
         var entity = ClientQuota.newBuilder();
         for (AlterClientQuotasRequestData.EntityData part : entry.entity()) {

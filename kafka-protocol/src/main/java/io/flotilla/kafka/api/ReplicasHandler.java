@@ -160,7 +160,7 @@ record ReplicasHandler(KafkaContext context, KafkaRequest request, CallContext c
     }
 
     /**
-     * Null replicas cancel a reassignment. The request layer would take empty ones to mean the same.
+     * A null target cancels a reassignment. An empty one is rejected here, since the request layer would cancel too.
      *
      * @param fixed the partition, if its replication factor must not change
      */

@@ -37,7 +37,7 @@ final class SessionPartition {
     private long sentHighWatermark = -1;
     private long sentLogStart = -1;
 
-    /** The topic has a name or an id, as the request's version has it. */
+    /** The topic is identified by name or by id, depending on the request version. */
     record Key(TopicReference topic, int partition) {}
 
     /** @param onChange called on the partition's loop */
@@ -56,7 +56,7 @@ final class SessionPartition {
     boolean onResponse(PartitionData result) {
         boolean failed = result.errorCode() != Errors.NONE.code();
         boolean changed = result.highWatermark() != sentHighWatermark || result.logStartOffset() != sentLogStart;
-        sentHighWatermark = failed ? -1 : result.highWatermark(); // so that the end of the error is reported
+        sentHighWatermark = failed ? -1 : result.highWatermark(); // so that the next success is reported
         sentLogStart = result.logStartOffset();
         return failed || changed;
     }

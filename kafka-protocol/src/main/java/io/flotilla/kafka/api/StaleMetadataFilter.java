@@ -8,9 +8,9 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 
 /**
- * Sends the client of an isolated broker to the other brokers (R13). A client keeps refreshing its metadata over a
- * connection that works, so an error is not enough: the broker leaves itself out of the broker list. After the failover
- * window it redirects only producers, so that the last running broker serves reads. One per connection; thread-safe.
+ * Redirects the clients of an isolated broker (R13) by omitting it from the Metadata broker list. An error is not
+ * enough, because clients keep refreshing metadata over a working connection. Long after it has lost the controller, it
+ * redirects only producers, so that the last running broker still serves reads. One per connection; thread-safe.
  */
 final class StaleMetadataFilter {
     private final KafkaContext context;

@@ -28,7 +28,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Handles DescribeTopicPartitions (KIP-966): partitions with their ELR, in pages ordered by topic name. */
 record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
-    /** Per response; Kafka's default. */
+    /** The most partitions in one response; the default of Kafka's max.request.partition.size.limit. */
     private static final int PARTITIONS_MAX = 2_000;
 
     CompletionStage<DescribeTopicPartitionsResponseData> handle() {

@@ -50,7 +50,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
-/** Creates, extends, trims and deletes topics. Each entry succeeds or fails independently. */
+/** Creates and deletes topics, adds partitions and deletes records. Each entry succeeds or fails independently. */
 record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     private static final int DEFAULT = -1;
     private static final short TOPIC_ID_VERSION = 6;

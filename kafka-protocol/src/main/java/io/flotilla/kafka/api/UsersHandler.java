@@ -79,7 +79,7 @@ record UsersHandler(KafkaContext context, KafkaRequest request, CallContext call
                     .setMechanism(ScramMechanism.fromType(each.mechanism()).mechanismName())
                     .setIterations(each.iterations())
                     .setSalt(ByteString.copyFrom(each.salt()))
-                    // An empty one would mean a deletion; one byte is refused for its length.
+                    // An empty password would delete the credential; a one-byte one fails validation instead.
                     .setSaltedPassword(ByteString.copyFrom(
                             each.saltedPassword().length == 0 ? new byte[1] : each.saltedPassword()));
         }

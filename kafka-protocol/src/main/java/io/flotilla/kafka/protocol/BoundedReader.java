@@ -3,7 +3,7 @@ package io.flotilla.kafka.protocol;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
-/** Stops decoding a request that has too many fields: two bytes on the wire can become an object of a hundred. */
+/** Stops decoding a request that has too many fields: two bytes on the wire can take a hundred on the heap. */
 final class BoundedReader extends ByteBufferAccessor {
     /** Enough for a fetch of 60,000 partitions. */
     static final int FIELDS_MAX = 500_000;
@@ -21,7 +21,7 @@ final class BoundedReader extends ByteBufferAccessor {
         return fields;
     }
 
-    /** The decoders compare an array's declared length with this before they allocate it. */
+    /** Capped to limit array lengths: Kafka's decoders check a declared length against it before allocating. */
     @Override
     public int remaining() {
         return Math.min(super.remaining(), ARRAY_LENGTH_MAX);

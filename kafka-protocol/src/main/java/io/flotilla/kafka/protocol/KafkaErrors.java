@@ -10,8 +10,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
 /**
- * Chooses the error code of a response. Flotilla has Kafka's numbers, but each Kafka API has its own set of codes that
- * clients expect and retry.
+ * Chooses the error code of a response. Flotilla uses Kafka's error numbers, but each Kafka API has its own set of
+ * codes that clients expect and retry.
  */
 public final class KafkaErrors {
     /** Messages quote client input, and must fit a 16-bit length. */
@@ -19,7 +19,7 @@ public final class KafkaErrors {
 
     private KafkaErrors() {}
 
-    /** librdkafka takes NOT_LEADER_OR_FOLLOWER and KAFKA_STORAGE_ERROR as proof that nothing was written. */
+    /** An unknown outcome becomes a timeout: librdkafka takes leader and storage errors as proof of no write. */
     public static Errors ofProduce(FlotillaError error, short version) {
         if (error.outcome() == Outcome.UNKNOWN && error.code() != ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND) {
             return Errors.REQUEST_TIMED_OUT;
@@ -51,7 +51,7 @@ public final class KafkaErrors {
         };
     }
 
-    /** Every other retriable failure sends the client to find the coordinator again. */
+    /** Most retriable errors become COORDINATOR_NOT_AVAILABLE, so that the client finds the coordinator again. */
     public static Errors ofCoordinator(FlotillaError error) {
         return switch (error.code()) {
             case OVERLOADED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
@@ -84,7 +84,7 @@ public final class KafkaErrors {
         return error.code() == ErrorCode.OVERLOADED ? Errors.REQUEST_TIMED_OUT : same(error);
     }
 
-    /** The error of one entry of an admin response, which is the default instance if the entry succeeded. */
+    /** Converts the error of one entry of an admin response; the default instance means success. */
     public static ApiError ofEntry(io.flotilla.proto.v1.Error error) {
         return error.getCode() == 0 ? ApiError.NONE : new ApiError(ofAdmin(of(error)), message(of(error)));
     }
@@ -101,7 +101,7 @@ public final class KafkaErrors {
         return io.flotilla.model.wire.Errors.ofMessage(error);
     }
 
-    /** The error that failed a future. Anything else is a bug, and is rethrown. */
+    /** Unwraps the FlotillaError that failed a future. Any other exception is a bug, and is rethrown. */
     public static FlotillaError of(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof FlotillaException known) {

@@ -52,7 +52,7 @@ final class BoundedDecompression {
         }
     }
 
-    /** SnappyInputStream would allocate whatever size a block claims. librdkafka sends one unframed block. */
+    /** Avoids SnappyInputStream, which allocates any size that a block claims. Accepts librdkafka's unframed block. */
     private static Optional<ByteBuffer> snappy(ByteBuffer payload, int bytesMax) throws IOException {
         var records = new ByteBufferOutputStream(payload.remaining());
         boolean framed = hasXerialHeader(payload);

@@ -27,7 +27,7 @@ public final class FetchConverter {
     /** A record's length, attributes, timestamp, offset and key length. */
     private static final int RECORD_PREFIX_BYTES_MAX = 26;
 
-    /** Holds the batch that is being converted, to spare the collector an array per batch. */
+    /** Holds the batch that is being converted, to avoid allocating an array per batch. */
     private static final ThreadLocal<ByteBuffer> HEAP_COPY =
             ThreadLocal.withInitial(() -> ByteBuffer.allocate((1 << 20) - 64));
 
@@ -92,7 +92,7 @@ public final class FetchConverter {
         }
     }
 
-    /** Compressors take arrays. */
+    /** Copies a direct batch to the heap, because the codecs need arrays. */
     private static BatchView onHeap(BatchView batch) {
         if (batch.buffer().hasArray()) {
             return batch;
@@ -128,7 +128,7 @@ public final class FetchConverter {
         sizeBytes += size;
     }
 
-    /** Kafka rejects a base below -1. The deltas are relative to it, so the records' timestamps do not change. */
+    /** Kafka rejects a base timestamp below -1. The deltas are recomputed, so record timestamps do not change. */
     private static long baseTimestampMs(BatchView batch) {
         return Math.max(RecordBatch.NO_TIMESTAMP, batch.baseTimestampMs());
     }

@@ -33,13 +33,13 @@ public final class ProduceConverter {
     /** Converting holds several copies of a batch, so this is below the 64 MiB of the native API. */
     static final int UNCOMPRESSED_BYTES_MAX = 16 << 20;
 
-    /** A batch that decompresses to more takes turns with the other large batches of the process. */
+    /** Batches that decompress to more are converted one at a time per process; see {@link DecompressionLimit}. */
     private static final int SMALL_BYTES_MAX = 2 << 20;
 
     /** Kafka's default batch.size. */
     private static final int ON_LOOP_COMPRESSED_BYTES_MAX = 16 << 10;
 
-    /** Their limit keeps an event loop busy for about a millisecond at most. */
+    /** With this size limit, validating a batch keeps an event loop busy for about a millisecond at most. */
     private static final ValidatorPool ON_LOOP_VALIDATORS = new ValidatorPool(256 << 10);
 
     private static final ValidatorPool VALIDATORS = new ValidatorPool(DecompressionLimit.SMALL_BYTES_MAX);
@@ -75,7 +75,7 @@ public final class ProduceConverter {
         if (!mayValidate(records, featureLevel)) {
             return null;
         }
-        if (!isCompressed(records)) { // runs on any event loop, and each would add a buffer to the pool
+        if (!isCompressed(records)) { // not pooled: every event loop runs this, and would add a buffer to the pool
             try (var validator = new KafkaBatchValidator(0)) {
                 return counted(records, validator.validate(records));
             }
@@ -90,7 +90,7 @@ public final class ProduceConverter {
     /**
      * As {@link #validate}, for an event loop: neither blocks nor throws.
      *
-     * @return null also if the batch is too large for that
+     * @return null also if the batch is too large to validate on an event loop
      */
     public KafkaBatchValidator.@Nullable Valid validateIfSmall(ByteBuffer records, int featureLevel) {
         return records.remaining() <= ON_LOOP_COMPRESSED_BYTES_MAX && mayValidate(records, featureLevel)
@@ -200,7 +200,7 @@ public final class ProduceConverter {
     }
 
     private Optional<ByteBuffer> decompress(Codec codec, ByteBuffer payload, int bytesMax) {
-        decompressedBytes += bytesMax; // a payload that fails has cost as much
+        decompressedBytes += bytesMax; // a payload that fails counts as the maximum
         Optional<ByteBuffer> records = BoundedDecompression.decompress(codec, payload.duplicate(), bytesMax);
         records.ifPresent(found -> decompressedBytes -= bytesMax - found.remaining());
         return records;
@@ -208,9 +208,9 @@ public final class ProduceConverter {
 
     private static ByteBuffer encode(DefaultRecordBatch batch, Codec codec, ByteBuffer records) {
         int count = batch.countOrNull();
-        // Tags make a stored record about four bytes longer.
+        // Protobuf tags make a stored record about four bytes longer.
         var builder = new RecordBatchBuilder(codec, records.remaining() + 4 * Math.min(count, records.remaining() / 8));
-        if (batch.hasProducerId()) { // some clients leave the epoch and sequence at 0 without one
+        if (batch.hasProducerId()) { // without a producer id, some clients send epoch and sequence 0, not -1
             builder.producer(batch.producerId(), batch.producerEpoch(), batch.baseSequence());
         }
         for (int i = 0; i < count; i++) {
@@ -220,7 +220,7 @@ public final class ProduceConverter {
             throw error(ErrorCode.INVALID_RECORD, records.remaining() + " bytes follow the last of the records");
         }
         ByteBuffer entry = builder.build();
-        // A compressed entry is a small part of a large array, which would stay uncounted until the append.
+        // Copies a compressed entry out of the builder's large array, which the memory budget does not count.
         return codec == Codec.NONE
                 ? entry
                 : ByteBuffer.allocate(entry.remaining()).put(entry).flip();

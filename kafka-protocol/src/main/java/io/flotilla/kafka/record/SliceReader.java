@@ -37,7 +37,7 @@ public final class SliceReader implements AutoCloseable {
     /** Below this average batch size, a header read and a sendfile per batch cost more than copying the batch. */
     static final int REGION_BYTES_MIN = 16 << 10;
 
-    /** Moving a smaller batch over the gap before it costs less than another buffer in a gathering write. */
+    /** Smaller batches are copied together, which costs less than a separate buffer each in a gathering write. */
     private static final int GATHER_BYTES_MIN = 8 << 10;
 
     private final LogSlice slice;
@@ -81,18 +81,18 @@ public final class SliceReader implements AutoCloseable {
         this.nextOffset = slice.baseOffset();
     }
 
-    /** Whether the slice was touched so recently that reading it should not wait for the disk. */
+    /** Whether the slice was written or verified so recently that it should still be in the page cache. */
     public boolean isCached() {
         return slice.isRecentlyVerified(nowNanos);
     }
 
-    /** How much of the slice has to be checksummed even if it goes out from the file. */
+    /** How many bytes of the slice must be checksummed even if it is sent from the file. */
     public int untrustedBytes() {
         return slice.isTrusted(nowNanos) ? 0 : slice.length();
     }
 
     /**
-     * The size of the buffer that {@link #load} takes; 0 if the batches go out from the file. May read headers, which
+     * The size of the buffer that {@link #load} takes; 0 if the batches are sent from the file. May read headers, which
      * blocks unless the slice {@link #isCached}.
      */
     public int bufferBytes() {
@@ -108,7 +108,7 @@ public final class SliceReader implements AutoCloseable {
         return headers.isEmpty() ? slice.length() : 0;
     }
 
-    /** Returns whether every batch can go out from the file. It leaves reporting a defect to {@link #load}. */
+    /** Whether every batch can be sent from the file. On corruption, returns false; {@link #load} reports it. */
     private boolean scanHeaders() {
         ByteBuffer prefix = ByteBuffer.allocate(BatchLayout.MAX_PREFIX_BYTES);
         long offset = slice.baseOffset();
@@ -138,7 +138,7 @@ public final class SliceReader implements AutoCloseable {
     }
 
     /**
-     * Reads and verifies the slice unless it is trusted and goes out from the file, and reports corruption to its log.
+     * Reads and verifies the slice unless it is trusted and sent from the file, and reports corruption to its log.
      * Blocks unless it {@link #isCached}.
      *
      * @return whether {@link #read} will need no conversion, and so cannot block
@@ -226,7 +226,7 @@ public final class SliceReader implements AutoCloseable {
         }
     }
 
-    /** Consecutive small payloads are moved together, over the entry headers between them. */
+    /** Makes consecutive small payloads contiguous, by overwriting the entry headers between them. */
     private void addFromBuffer(StoredRecords records, int firstBatchLimit, int limit) {
         ByteBuffer bytes = records.buffer();
         int total = 0;

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public interface StoredRecords extends BaseRecords, AutoCloseable {
     /** Creates empty records that one connection can send. Thread-safe. */
     interface Factory {
-        /** False under TLS, which has to see the bytes. */
+        /** Whether records can be sent with sendfile. False under TLS, which must encrypt them in memory. */
         boolean supportsFiles();
 
         /** Records in the slice's file, which stays open until they are closed; null if it cannot be pinned. */
@@ -34,7 +34,7 @@ public interface StoredRecords extends BaseRecords, AutoCloseable {
     /** Appends whole Kafka batches, by their position in the slice or buffer. */
     void add(int position, int length);
 
-    /** Call it once. */
+    /** Not idempotent: call it exactly once. */
     @Override
     void close();
 

@@ -10,8 +10,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * Loads Kafka's schemas and codecs before the first client needs them. A client whose leader has died asks a broker
- * that it has never talked to, and loading them there takes longer than the election.
+ * Loads Kafka's schema and codec classes at startup. Otherwise a broker's first Kafka client, such as one that fails
+ * over to it, waits longer for class loading than for the leader election.
  */
 public final class CodecPreloader {
     private CodecPreloader() {}

@@ -32,7 +32,7 @@ final class FrameReader {
     /** Set once the reservation is granted. */
     private @Nullable ByteBuf body;
 
-    /** The receiver releases both parts. */
+    /** The caller of {@link #next} must release both the body and the reservation. */
     record Frame(ByteBuf body, MemoryBudget.Reservation reservation) {
         void release() {
             body.release();
@@ -53,7 +53,7 @@ final class FrameReader {
         account.charge(read.capacity());
     }
 
-    /** Whether it holds bytes that it has not put into a frame. The connection stops reading until it has. */
+    /** Whether received bytes are still waiting to be framed. The connection stops reading while they are. */
     boolean hasBacklog() {
         return !backlog.isEmpty();
     }

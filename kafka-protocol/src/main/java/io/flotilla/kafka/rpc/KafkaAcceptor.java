@@ -20,7 +20,7 @@ public final class KafkaAcceptor implements Consumer<Channel> {
 
     /**
      * @param idleMs a connection without a request for this long is closed; negative for never
-     * @param reauthMs the longest lifetime of a SASL session; 0 for no limit but a token's expiry
+     * @param reauthMs the longest lifetime of a SASL session; with 0, only token expiry ends one
      */
     public KafkaAcceptor(KafkaContext context, long idleMs, long reauthMs) {
         this.context = context;

@@ -60,7 +60,7 @@ import org.slf4j.LoggerFactory;
 final class KafkaConnection extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
-    /** librdkafka sends one request per partition, and by default has no practical limit of its own. */
+    /** The most pipelined produce requests. librdkafka sends one per partition, with no practical default limit. */
     private static final int IN_FLIGHT_MAX = 1_024;
 
     private static final int CLIENT_ID_CHARS_MAX = 100;
@@ -77,7 +77,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
     private final KafkaContext broker;
     private final MemoryBudget.Connection memory;
 
-    /** In-flight requests and unsent responses. */
+    /** Counts the memory of in-flight requests and unsent responses. */
     private final MemoryBudget.Account account;
 
     private final FrameReader frames;
@@ -92,7 +92,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
     /** The last request is still being converted. */
     private boolean submitting;
 
-    /** Over a byte quota, the connection reads no request until a timer clears this. */
+    /** Set while the client is throttled by a byte quota; no request is read until a timer clears it. */
     private boolean muted;
 
     private boolean lastWasProduce;
@@ -107,7 +107,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     private record Header(SupportedApi api, short version, int correlationId) {}
 
-    /** A raw SASL token has no header, and a request that needs no authentication no caller. */
+    /** The header is null for a raw SASL token, and the caller for a request that needs no authentication. */
     private record InFlight(
             @Nullable Header header,
             @Nullable CallContext caller,
@@ -262,7 +262,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
     }
 
-    /** A frame behind a long poll would hold its reservation for as long as the client likes. */
+    /** Reads ahead only after produce requests: a frame queued behind a long poll could hold memory indefinitely. */
     private boolean mayReadNextFrame() {
         return !submitting
                 && !draining
@@ -296,7 +296,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
         account.charge(chargedBytes);
         inFlight.add(new InFlight(header, caller, chargedBytes, pending.response()));
-        // The reservation goes on to cover the converted batches.
+        // The reservation outlives the frame, to cover the converted batches until they are appended.
         MemoryBudget.Reservation reservation = frame.reservation();
         var unusedConsumed = pending.consumed().whenComplete((done, failure) -> reservation.release());
         var unusedResponse = pending.response().whenComplete((done, failure) -> execute(this::advance));
@@ -396,7 +396,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
             account.resetStallTimer(true);
         }
         account.charge(bytes);
-        // A response with regions can be tens of megabytes, so a client that is reading it must not count as stalled.
+        // A sendfile response can be tens of megabytes, so each file region that is sent resets the stall timer.
         Runnable onProgress = () -> account.resetStallTimer(true);
         frame.writeTo(channel, onProgress, this::warnStalled).addListener(written -> {
             closer.onWritten();

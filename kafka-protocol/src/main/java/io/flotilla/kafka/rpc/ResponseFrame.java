@@ -35,7 +35,7 @@ final class ResponseFrame {
 
     private ResponseFrame() {}
 
-    /** A SASL token of a client that does not wrap it in a request. */
+    /** A raw SASL token without a response header, for a client that used SaslHandshake version 0. */
     static ResponseFrame ofToken(ByteBufAllocator allocator, byte[] token) {
         var frame = new ResponseFrame();
         frame.bufferBytes = Integer.BYTES + token.length;
@@ -118,7 +118,7 @@ final class ResponseFrame {
      * Queues the response without flushing. A failed write closes the channel, because no response can follow a partial
      * one.
      *
-     * @param onRegionSent runs for each batch that has left by sendfile
+     * @param onRegionSent runs for each batch that has been sent with sendfile
      * @param onStalled runs before the channel is closed because the unsent response holds a deleted segment, which is
      *     checked every {@link SliceFileRegion#STALL_TIMEOUT_MS}
      * @return completes when the last byte is written or dropped

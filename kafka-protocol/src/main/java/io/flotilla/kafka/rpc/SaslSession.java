@@ -44,7 +44,7 @@ final class SaslSession {
 
     private record Lifetime(String principal, long startNanos, long millis) {}
 
-    /** @param lifetimeMsMax connections.max.reauth.ms; 0 for no limit but the token's */
+    /** @param lifetimeMsMax connections.max.reauth.ms; with 0, only token expiry ends a session */
     SaslSession(ClientSecurity security, Channel channel, Clock clock, long lifetimeMsMax) {
         this.clock = clock;
         this.lifetimeMsMax = lifetimeMsMax;
@@ -52,7 +52,7 @@ final class SaslSession {
         this.channel = channel;
     }
 
-    /** Until then, only small requests are read. */
+    /** True if the client has logged in or needs no login. Until then, only small requests are read. */
     boolean isAuthenticated() {
         return identity != null
                 || (mechanism.isEmpty() && security.authenticator().needsNoLogin(ClientSecurity.session(channel)));
@@ -63,7 +63,7 @@ final class SaslSession {
         return rawTokens && identity == null;
     }
 
-    /** The connection closes once the error is sent. */
+    /** Whether authentication has failed. The connection then closes once the error is sent. */
     boolean hasFailed() {
         return failed;
     }
@@ -142,7 +142,7 @@ final class SaslSession {
                 });
     }
 
-    /** The libraries' messages may quote the token, so none is passed on. */
+    /** Drops the messages of library exceptions, because they may quote the token. */
     private byte[] evaluate(byte[] token) {
         try {
             return switch (mechanism) {

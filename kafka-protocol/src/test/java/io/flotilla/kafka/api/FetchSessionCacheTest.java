@@ -48,7 +48,7 @@ class FetchSessionCacheTest {
     }
 
     @Test
-    void anOldSessionInUseYieldsOnlyToALargerOne() {
+    void anOldButActiveSessionIsEvictedOnlyForALargerOne() {
         int large = create(5);
         int small = create(3);
         nowNanos += PAST_EVICTION_NANOS;
@@ -88,7 +88,7 @@ class FetchSessionCacheTest {
     }
 
     @Test
-    void forgottenPartitionsAreUncountedAndTheLastClosesTheSession() {
+    void forgettingPartitionsLowersTheCountAndForgettingAllClosesTheSession() {
         int id = create(3);
 
         send(forgetting(id, 1, 0, 1), ALICE);
@@ -100,7 +100,7 @@ class FetchSessionCacheTest {
     }
 
     @Test
-    void aNameThatNoTopicCanHaveIsNotCached() {
+    void anOverlongTopicNameEvictsItsSession() {
         int id = create(1);
 
         assertThat(send(request(id, 1, "x".repeat(249), 1), ALICE)).isEqualTo(Errors.NONE);
@@ -109,7 +109,7 @@ class FetchSessionCacheTest {
     }
 
     @Test
-    void noSlotsDeclineEverySession() {
+    void aCacheWithZeroSlotsDeclinesEverySession() {
         cache = cache(0, 100);
         assertThat(create(1)).isZero();
     }
@@ -134,7 +134,7 @@ class FetchSessionCacheTest {
     }
 
     @Test
-    void aSessionThatIsEvictedDuringARequestIsUncountedOnce() {
+    void aSessionEvictedDuringARequestIsSubtractedFromThePartitionCountOnce() {
         cache = cache(1, 100);
         int id = create(3);
         FetchSession waiting = open(id, 1);

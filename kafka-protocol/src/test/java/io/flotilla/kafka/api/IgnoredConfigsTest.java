@@ -14,7 +14,7 @@ class IgnoredConfigsTest {
     private final List<String> warnings = new ArrayList<>();
 
     @Test
-    void beforeItsFeatureLevelAConfigWithoutEffectIsDroppedUnlessItAsksForDurability() {
+    void belowItsFeatureLevelANoOpConfigIsDroppedUnlessItIsInvalidOrRequestsFsync() {
         var configs =
                 Map.of("compression.type", "lz4", "flush.ms", "1", "remote.storage.enable", "true", "segment.ms", "1");
 

@@ -49,7 +49,7 @@ class KafkaRequestTest {
     }
 
     @Test
-    void arraysAreLimited() {
+    void anArrayOfMoreThan10000EntriesIsRejected() {
         assertThat(KafkaRequest.decode(metadata(10_000))
                         .body(MetadataRequestData.class)
                         .topics())
@@ -58,14 +58,14 @@ class KafkaRequestTest {
     }
 
     @Test
-    void anUnsupportedApiOrVersionIsNamed() {
+    void theErrorNamesAnUnsupportedApiOrVersion() {
         assertThatThrownBy(() -> KafkaRequest.decode(metadata(0).putShort(0, ApiKeys.SHARE_FETCH.id)))
                 .hasMessageStartingWith("ShareFetch version 12 is not supported");
         assertThatThrownBy(() -> KafkaRequest.decode(metadata(0).putShort(2, (short) 99)))
                 .hasMessage("Metadata version 99 is not supported; use version 0 to 13");
     }
 
-    /** franz-go infers the broker's version from the oldest one. */
+    /** franz-go infers the broker's Kafka version from the API that is furthest behind. */
     @Test
     void everyApiIsServedInItsNewestStableVersion() {
         assertThat(SupportedApi.values())

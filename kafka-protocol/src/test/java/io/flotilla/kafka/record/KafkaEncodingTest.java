@@ -80,7 +80,7 @@ class KafkaEncodingTest {
     }
 
     @Test
-    void logAppendTimeReachesBothKindsOfConsumer() {
+    void logAppendTimeReachesKafkaAndGrpcConsumers() {
         BatchView batch = stored(CompressionType.ZSTD);
 
         BatchPatch.stampAppendTime(batch, 777_000);
@@ -102,7 +102,7 @@ class KafkaEncodingTest {
     }
 
     @Test
-    void grpcProducersMayNotSendTheEncoding() {
+    void grpcProducersMayNotSendKafkaEncodedBatches() {
         assertThat(BatchCheck.producedRegion(stored(CompressionType.NONE).entry())
                         .message())
                 .contains("bit 7 (Kafka encoding) is reserved");

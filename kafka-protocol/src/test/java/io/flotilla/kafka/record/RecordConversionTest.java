@@ -77,7 +77,7 @@ class RecordConversionTest {
     }
 
     @Test
-    void aBatchOfMegabytesStaysCompressedInACodecThatTheClientReads() {
+    void aLargeZstdBatchIsSentAsGzipToAClientWithoutZstd() {
         var large = new SimpleRecord(1, null, new byte[5 << 20]);
 
         RecordBatch fetched = fetch(store(batch(CompressionType.ZSTD, large)), false, false);
@@ -124,7 +124,7 @@ class RecordConversionTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void decompressionStopsAtTheLimit(CompressionType codec) {
+    void conversionRejectsABatchThatDecompressesBeyondTheLimit(CompressionType codec) {
         var bomb = new SimpleRecord(1, null, new byte[ProduceConverter.UNCOMPRESSED_BYTES_MAX]);
 
         assertRefused(batch(codec, bomb), ErrorCode.MESSAGE_TOO_LARGE);
@@ -132,7 +132,7 @@ class RecordConversionTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void validationStopsAtTheSameLimit(CompressionType codec) {
+    void validationRejectsABatchThatDecompressesBeyondTheLimit(CompressionType codec) {
         ByteBuffer bomb = batch(codec, new SimpleRecord(1, null, new byte[ProduceConverter.UNCOMPRESSED_BYTES_MAX]));
 
         assertThatThrownBy(() -> new ProduceConverter(true).validate(bomb, FeatureRange.KAFKA_BATCHES))
@@ -167,7 +167,7 @@ class RecordConversionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"GZIP", "LZ4", "ZSTD"})
-    void anEventLoopLeavesASmallBatchThatExpandsFarToAnotherThread(CompressionType codec) {
+    void validateIfSmallDeclinesASmallBatchThatDecompressesToALargeOne(CompressionType codec) {
         var converter = new ProduceConverter(true);
         ByteBuffer expands = batch(codec, new SimpleRecord(1, null, new byte[300_000]));
 
@@ -213,7 +213,7 @@ class RecordConversionTest {
     }
 
     @Test
-    void headersAreLimited() {
+    void aRecordWithTooManyHeadersIsInvalid() {
         Header[] headers = new Header[KafkaBatchValidator.HEADERS_PER_RECORD_MAX + 1];
         Arrays.fill(headers, new RecordHeader("", null));
 

@@ -47,9 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * What a fetch response holds between the segment and the socket. A channel that is not flushed is a stalled reader.
- */
+/** The buffers and files that a fetch response holds until it is sent. An unflushed channel models a stalled reader. */
 class ResponseFrameTest {
     private static final int BATCHES = 4;
     private static final int SMALL = 16_000;
@@ -82,7 +80,7 @@ class ResponseFrameTest {
     }
 
     @Test
-    void largeBatchesAreRegionsAndTakeNoBuffer() {
+    void largeBatchesAreSentAsFileRegionsWithoutABuffer() {
         ResponseFrame frame = encode(response(LARGE));
         write(frame);
         channel.flush();
@@ -103,7 +101,7 @@ class ResponseFrameTest {
     }
 
     @Test
-    void smallBatchesAreBufferedAndCharged() {
+    void smallBatchesAreBufferedAndCountAsResponseMemory() {
         ResponseFrame frame = encode(response(SMALL));
         write(frame);
 
@@ -169,7 +167,7 @@ class ResponseFrameTest {
     }
 
     @Test
-    void aTruncationUnderARegionClosesTheConnection() {
+    void aLogTruncationBeforeAFileRegionIsSentClosesTheConnection() {
         channel.pipeline().addLast(new Transport());
         ResponseFrame frame = encode(response(LARGE));
 

@@ -77,7 +77,7 @@ class ScramExchangeTest {
     }
 
     @Test
-    void aUserWithOneMechanismLooksAlikeInBothAsUnknownUsersDo() throws Exception {
+    void aChallengeDoesNotRevealWhichMechanismsAUserHas() throws Exception {
         store("alice", SCRAM_SHA_512, 8_192, new byte[64]);
 
         assertThat(List.of(shape("alice", SCRAM_SHA_256), shape("unknown", SCRAM_SHA_256)))

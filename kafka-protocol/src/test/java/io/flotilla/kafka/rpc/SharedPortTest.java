@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** gRPC's server owns the port and its timers, and Kafka connections must outlive them. */
+/** Kafka connections share gRPC's port, and gRPC's timeouts must not close them. */
 class SharedPortTest {
     private Server server;
 

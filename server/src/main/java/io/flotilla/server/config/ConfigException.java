@@ -16,7 +16,7 @@ public final class ConfigException extends Exception {
         this.problems = List.copyOf(problems);
     }
 
-    /** One sentence each. */
+    /** The problems, one sentence each. */
     public List<String> problems() {
         return problems;
     }

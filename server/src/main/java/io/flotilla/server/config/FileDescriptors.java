@@ -17,7 +17,7 @@ public final class FileDescriptors {
 
     private static final int LOG_FILES_MIN = 16;
 
-    /** An open file takes about half a KiB of heap, and containers often allow a billion. */
+    /** Caps the default: an open file takes about 0.5 KiB of heap, and containers often allow a billion. */
     private static final int LOG_FILES_DEFAULT_MAX = 65_536;
 
     private FileDescriptors() {}

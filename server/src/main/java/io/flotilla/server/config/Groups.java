@@ -67,7 +67,7 @@ public record Groups(
                         properties.number(ServerKey.GROUP_MAX_SIZE)));
     }
 
-    /** Kafka's consumer may need longer than the native default to find a new coordinator, or to restart. */
+    /** The default for Kafka consumers is longer than the native one: they may take longer to find a coordinator. */
     private static int kafkaSessionTimeoutMs(ServerProperties properties) {
         return properties.isGiven(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS)
                 ? properties.number(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS)

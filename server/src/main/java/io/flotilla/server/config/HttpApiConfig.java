@@ -38,7 +38,7 @@ public record HttpApiConfig(boolean enabled, Set<String> hosts, int connectionsM
         return Stream.of(text.split(",")).map(String::strip).filter(host -> !host.isEmpty());
     }
 
-    /** Event streams leave a quarter of the connections to other requests. */
+    /** The maximum number of server-sent event streams; leaves a quarter of the connections for other requests. */
     public int tailsMax() {
         return connectionsMax * 3 / 4;
     }

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /**
  * The settings that apply only to Kafka clients.
  *
- * @param recompressFetches whether consumers get each converted batch in its stored codec
+ * @param recompressFetches whether batches that are converted for a fetch are compressed again with their stored codec
  */
 public record KafkaConfig(boolean recompressFetches, boolean autoCreateTopics, int fetchSessionSlots) {
     static KafkaConfig of(ServerProperties properties) {

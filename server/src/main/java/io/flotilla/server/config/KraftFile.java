@@ -40,10 +40,10 @@ final class KraftFile {
             "listeners",
             "advertised.listeners");
 
-    /** From a controller's port to its Raft port, and from a broker's only port to its INTERNAL port. */
+    /** Added to a controller's port to derive its Raft port, or to a broker's only port to derive INTERNAL's. */
     private static final int PEER_PORT_OFFSET = 1_000;
 
-    /** From the INTERNAL port. */
+    /** Added to the INTERNAL port to derive the HTTP port. */
     private static final int HTTP_PORT_OFFSET = 2_000;
 
     private static final String PLAINTEXT = "PLAINTEXT";
@@ -59,7 +59,7 @@ final class KraftFile {
     private final Map<String, Endpoint> advertised = new LinkedHashMap<>();
     private final Map<Integer, Endpoint> voters;
 
-    /** Kafka's name of the client listener; empty on a controller. */
+    /** Kafka's name of the client listener; empty on a controller-only node. */
     private String clientListener = "";
 
     private KraftFile(Map<String, String> entries) {
@@ -71,7 +71,7 @@ final class KraftFile {
     }
 
     /**
-     * Rewrites the entries, and explains what it derived. Changes nothing unless they are a KRaft file.
+     * Rewrites the entries of a KRaft file in place, and returns notes on the changes. Leaves other files unchanged.
      *
      * @throws IllegalArgumentException with a message that starts with the key at fault
      */
@@ -95,7 +95,7 @@ final class KraftFile {
         return file.notes;
     }
 
-    /** Kafka's syntax: any name, in any case, and an empty host for all addresses. */
+    /** Parses Kafka's listener syntax: names are arbitrary and case-insensitive, and an empty host is a wildcard. */
     static Map<String, Endpoint> listeners(String key, String text) {
         Map<String, Endpoint> listeners = new LinkedHashMap<>();
         for (String listener : list(text)) {
@@ -149,7 +149,7 @@ final class KraftFile {
         return resolved;
     }
 
-    /** INTERNAL and Raft carry what Kafka's controller and inter-broker listeners do, so those must agree on TLS. */
+    /** Derives the protocol map. The controller and inter-broker listeners become one, so they must agree on TLS. */
     private String protocolMap(Map<String, String> protocols) {
         Set<Boolean> tls = Stream.concat(controllerNames().stream(), Stream.of(interBroker(entries)))
                 .filter(protocols::containsKey)
@@ -174,7 +174,7 @@ final class KraftFile {
                         + (internal ? "SSL" : PLAINTEXT);
     }
 
-    /** INTERNAL in plaintext gives anyone full access, so the file must do that in Kafka too. */
+    /** A plaintext INTERNAL listener gives anyone full access, so this rejects a file that is stricter in Kafka. */
     private void checkPlaintextPeers(String clientProtocol) {
         if (!clientProtocol.equals(PLAINTEXT) && !kafkaBound.containsKey(interBroker(entries))) {
             throw new IllegalArgumentException("inter.broker.listener.name must name one of listeners: otherwise nodes"

@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Translates the security keys of a Kafka KRaft file, so that they mean what they do in Kafka. It drops a key only if
- * that admits no client that Kafka would refuse. A key that it leaves is Flotilla's own, or stops the node as unknown.
+ * Translates the security keys of a Kafka KRaft file, keeping their meaning. A key is dropped only if Flotilla is at
+ * least as strict without it. Any remaining key is either one of Flotilla's, or fails startup as unknown.
  */
 final class KraftSecurity {
     static final String NEVER_IGNORED = "Flotilla never ignores a security setting";
@@ -84,7 +84,7 @@ final class KraftSecurity {
 
     /**
      * @param protocols of the listeners that this node binds or connects to, by Kafka's name in upper case
-     * @param client the one of them that serves clients; empty on a controller
+     * @param client the name of the client listener; empty on a controller-only node
      */
     KraftSecurity(Map<String, String> entries, Map<String, String> protocols, String client) {
         this.entries = entries;
@@ -93,9 +93,9 @@ final class KraftSecurity {
     }
 
     /**
-     * Rewrites the entries, and explains each change.
+     * Rewrites the entries in place, and returns a note for each change.
      *
-     * @param mapped the listeners that the file maps to a protocol, some of which only other nodes may have
+     * @param mapped the listeners in listener.security.protocol.map, including those that only other nodes have
      * @throws IllegalArgumentException with a message that starts with the key at fault
      */
     List<String> translate(Collection<String> mapped) {
@@ -120,8 +120,8 @@ final class KraftSecurity {
     }
 
     /**
-     * On Kafka's SASL_SSL listeners a certificate does not authenticate, and only a prefixed key requests one
-     * (KIP-684).
+     * As in Kafka, a client certificate does not replace SASL on a SASL_SSL listener, and only the listener-prefixed
+     * ssl.client.auth requests one (KIP-684).
      */
     private void requireSasl() {
         if (entries.putIfAbsent(CERTIFICATE_LOGIN, "false") == null) {
@@ -132,7 +132,7 @@ final class KraftSecurity {
         }
     }
 
-    /** One trust store for all would admit the clients of each listener to the others. */
+    /** All listeners share one key store and trust store here, so per-listener store settings must be equal. */
     private void mergeStores() {
         for (ServerKey key : STORE_KEYS) {
             String shared = entries.getOrDefault(key.key(), key.defaultValue().orElse(""));
@@ -185,7 +185,7 @@ final class KraftSecurity {
         }
     }
 
-    /** One limit applies to all mechanisms; 0 means no limit. An invalid value is returned, to be reported. */
+    /** The shorter of this reauth limit and the current one; 0 is unlimited. Passes an invalid value through. */
     private String shortestReauth(String value) {
         String other = entries.getOrDefault(REAUTH, "0").trim();
         boolean comparable = value.matches("\\d{1,18}") && other.matches("[1-9]\\d{0,17}");

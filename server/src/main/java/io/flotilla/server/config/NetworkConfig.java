@@ -9,14 +9,14 @@ import io.netty.util.internal.PlatformDependent;
  * @param connectionsMax 0 to derive it from the descriptor limit and the memory
  * @param idleMs a connection without a call for this long is closed; negative for never
  * @param stallMs a client that makes no progress for this long is evicted if memory is short
- * @param reauthMs the longest lifetime of a Kafka client's SASL session; 0 for no limit but a token's expiry
+ * @param reauthMs the longest lifetime of a Kafka client's SASL session; with 0, only token expiry ends one
  */
 public record NetworkConfig(
         long memoryBytes, int connectionsMax, int connectionsPerIpMax, long idleMs, int stallMs, long reauthMs) {
-    /** Leaves room for the largest request beside the others. */
+    /** Large enough that a request of the maximum size does not block all others. */
     static final long MEMORY_BYTES_MIN = 64L << 20;
 
-    /** About twice what the streams and pending fetches of an idle consumer are charged. */
+    /** About twice the memory that an idle consumer's streams and pending fetches take from the budget. */
     private static final int BUDGET_BYTES_PER_CONNECTION = 32 << 10;
 
     static NetworkConfig of(ServerProperties properties) {

@@ -116,7 +116,7 @@ public record NodeConfig(
     /**
      * A key and its value.
      *
-     * @param given whether the file or the environment sets it
+     * @param given whether the file, the command line or the environment sets it
      */
     public record Setting(String key, String value, boolean given) {}
 
@@ -127,8 +127,8 @@ public record NodeConfig(
     public record TopicDefaults(int partitions, int replicationFactor, Map<String, String> configs) {}
 
     /**
-     * The endpoint that Raft binds. It is a wildcard if the INTERNAL listener is, because a host may resolve its own
-     * name to a loopback address; otherwise it is the address that the other voters use.
+     * The endpoint that Raft binds: the RAFT listener, or else this node's entry in controller.quorum.voters. That
+     * entry's host becomes a wildcard if INTERNAL's is one, because a host may resolve its own name to loopback.
      */
     public Endpoint raftListener() {
         Endpoint named = listeners.bound().get(RAFT_LISTENER);
@@ -156,7 +156,7 @@ public record NodeConfig(
         return load(file, Map.of(), environment);
     }
 
-    /** The same with overrides from the command line. */
+    /** As {@link #load(Path, Map)}, with overrides from the command line. */
     public static NodeConfig load(Path file, Map<String, String> overrides, Map<String, String> environment)
             throws ConfigException {
         return of(file.toString(), ServerProperties.load(file, overrides, environment));

@@ -21,7 +21,7 @@ import javax.security.auth.x500.X500Principal;
  * @param nodeSubject the attributes that mark a node's certificate, in the form of RFC 2253
  * @param tlsHosts the hosts that the TLS listeners advertise
  * @param mechanisms of a SASL_SSL listener
- * @param certificateLogin whether a client certificate can take the place of SASL there
+ * @param certificateLogin whether a client certificate can replace SASL on a SASL_SSL listener
  */
 public record SecurityConfig(
         Protocols protocols,
@@ -36,7 +36,7 @@ public record SecurityConfig(
         Authorizer.Settings acls) {
     static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
-    /** Kafka's names. */
+    /** A listener's security protocol, named as in Kafka. */
     public enum Protocol {
         PLAINTEXT,
         SSL,
@@ -53,7 +53,7 @@ public record SecurityConfig(
             return client.isTls() || http.isTls() || internal.isTls();
         }
 
-        /** Raft has the protocol of INTERNAL. */
+        /** The protocol of a gRPC listener; RAFT uses that of INTERNAL. */
         Protocol of(String listener) {
             return listener.equals("CLIENT") ? client : internal;
         }
@@ -120,7 +120,7 @@ public record SecurityConfig(
             return;
         }
         boolean sasl = protocols.client() == Protocol.SASL_SSL || protocols.http() == Protocol.SASL_SSL;
-        boolean broker = properties.text(ServerKey.PROCESS_ROLES).contains("broker"); // controllers may share its file
+        boolean broker = properties.text(ServerKey.PROCESS_ROLES).contains("broker"); // nodes may share a file
         for (ServerKey key : ServerKey.values()) {
             String missing = key.key().matches("ssl\\..*|security\\..*") && !protocols.usesTls()
                     ? "an SSL or SASL_SSL listener"

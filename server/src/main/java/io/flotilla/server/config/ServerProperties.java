@@ -26,7 +26,7 @@ public final class ServerProperties {
     private static final String BROKER_ID = "broker.id";
 
     private final Map<ServerKey, String> values = new EnumMap<>(ServerKey.class);
-    /** For each key that is set, the prefix of its messages: the line or the environment variable. */
+    /** Where each key was set (a line, the command line or a variable), as a prefix for messages. */
     private final Map<ServerKey, String> origins = new EnumMap<>(ServerKey.class);
 
     private final Set<ServerKey> invalid = EnumSet.noneOf(ServerKey.class);
@@ -82,7 +82,7 @@ public final class ServerProperties {
         return new ServerProperties(source).with(entries, prefixes);
     }
 
-    /** Replaces Kafka's older names, and returns what it replaced. As in Kafka, log.dirs wins over log.dir. */
+    /** Renames broker.id and log.dir, and returns new names by old name. As in Kafka, log.dirs wins over log.dir. */
     static Map<String, String> renameAliases(Map<String, String> entries) {
         Map<String, String> renamed = new TreeMap<>();
         String dir = entries.remove("log.dir");
@@ -110,7 +110,7 @@ public final class ServerProperties {
         }
     }
 
-    /** @param prefixes for the messages about each entry */
+    /** @param prefixes where each entry was set, as a prefix for messages about it */
     private ServerProperties with(Map<String, String> entries, Map<String, String> prefixes) {
         try {
             warnings.addAll(KraftFile.translate(entries));
@@ -174,7 +174,7 @@ public final class ServerProperties {
         values.remove(key);
     }
 
-    /** The problems of single values, then {@code more}; one that starts with a key is prefixed with the key's line. */
+    /** The problems of single values, then {@code more}, each prefixed with where its key was set, if known. */
     List<String> problemsWith(List<String> more) {
         List<String> all = new ArrayList<>(problems);
         for (String problem : more) {
@@ -200,7 +200,7 @@ public final class ServerProperties {
         return !isValid(key) || !text(key).isBlank();
     }
 
-    /** Whether the file or the environment sets the key, so that its value is not just the default. */
+    /** Whether the file, the command line or the environment sets the key. */
     public boolean isGiven(ServerKey key) {
         return origins.containsKey(key);
     }

@@ -20,11 +20,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file that {@code flotilla storage format} leaves in each of a node's directories. It supplies what a Kafka file
- * leaves to {@code kafka-storage.sh}: the cluster id and the initial controllers.
+ * The file that {@code flotilla storage format} leaves in each of a node's directories. It holds what Kafka's {@code
+ * kafka-storage.sh} records outside server.properties: the cluster id and the initial controllers.
  */
 public final class StorageBootstrap {
-    /** The log directory's formatting tolerates this name. */
+    /** A log directory that holds only this file still counts as empty; see DirectoryMetadata. */
     static final String FILE = "bootstrap.properties";
 
     /** Whether this controller is the only initial voter; false if it joins a quorum. */
@@ -70,7 +70,7 @@ public final class StorageBootstrap {
      * Checks the config, and durably records the cluster id and the initial quorum.
      *
      * @param controllers Kafka's {@code id@host:port:directory-id,...}, or empty
-     * @param standalone false for a node that joins a quorum; empty to go by the file
+     * @param standalone false for a node that joins a quorum; empty to let the config file decide
      * @return the directories that did not have this cluster id yet
      */
     public static List<Path> format(

@@ -39,7 +39,7 @@ import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** One request and its response. Only the first response is sent. Any thread, unless a method says otherwise. */
+/** One request and its response. Only the first response is sent. Thread-safe, unless a method says otherwise. */
 public final class Exchange {
     private static final int WRITE_BYTES_MAX = 32 << 10;
     private static final String LISTENER = "HTTP";
@@ -95,9 +95,9 @@ public final class Exchange {
     }
 
     /**
-     * Counts the connection against the API's limit and the response against the budget. Event loop only.
+     * Counts the connection against http.api.max.connections and the response against the budget. Event loop only.
      *
-     * @return for other memory that the request holds; released when the exchange finishes
+     * @return an account for other memory that the request holds; released when the exchange finishes
      */
     public CallMemory admit(MemoryBudget budget) {
         MemoryBudget.Account opened = connection.admit(budget).openAccount();
@@ -105,9 +105,7 @@ public final class Exchange {
         return opened;
     }
 
-    /**
-     * Continues on the event loop once the caller is known, or responds with an error. Only from the route's handler.
-     */
+    /** Authenticates, then runs {@code next} on the event loop, or sends an error. Call from the route's handler. */
     public void authenticate(Consumer<CallContext> next) {
         CompletableFuture<Identity> pending =
                 connection.security.authenticate(connection.channel, headers().get("Authorization"));
@@ -146,17 +144,17 @@ public final class Exchange {
         connection.security.admit(connection.channel, caller);
     }
 
-    /** Counts the response's bytes; the result is how many nanoseconds must pass before it counts as drained. */
+    /** Sets a quota function, which maps the bytes written to the nanoseconds before they count as drained. */
     public void meter(LongUnaryOperator bytesToDelayNanos) {
         meter = bytesToDelayNanos;
     }
 
-    /** Passes the complete body to {@code onRead}, or responds with an error. Only from the route's handler. */
+    /** Passes the complete body to {@code onRead}, or responds with an error. Call from the route's handler. */
     public void readBody(MemoryBudget budget, Consumer<RequestBody> onRead) {
         readBody(budget, length -> 0, onRead);
     }
 
-    /** @param overheadBytes for a body's length, the most memory that serving it takes in addition */
+    /** @param overheadBytes maps the body's length to the most additional memory that serving it takes */
     public void readBody(MemoryBudget budget, LongUnaryOperator overheadBytes, Consumer<RequestBody> onRead) {
         body = new RequestBody(connection, this, request, connection.admit(budget), overheadBytes, onRead);
         if (requestRead) { // an empty body arrives with the headers, before a password is checked
@@ -184,8 +182,8 @@ public final class Exchange {
     }
 
     /**
-     * Runs a step on the executor, unless the exchange finishes first. The step is dropped then, because the connection
-     * limit does not bound what closed connections leave in the executor's queue.
+     * Runs a step on the executor, unless the exchange finishes first. In that case the queued task drops its reference
+     * to the step, so that closed connections hold no memory in the executor's queue.
      */
     public void runOn(Executor executor, Runnable step) {
         AtomicReference<@Nullable Runnable> pending = new AtomicReference<>(() -> run(step));
@@ -216,7 +214,7 @@ public final class Exchange {
         failStream(known.error());
     }
 
-    /** Ends a started stream with the error. Any other request runs to its end, so that it gets its response. */
+    /** Ends a started stream with the error. Has no effect on a response that is not streamed. */
     public void failStream(FlotillaError error) {
         onStreamFailure.accept(error);
     }
@@ -239,7 +237,7 @@ public final class Exchange {
      * Starts a 200 response of unknown length.
      *
      * @param onDrained runs whenever everything sent has been written
-     * @param onFailure may tell the client and end the stream
+     * @param onFailure receives an error after the start; may report it to the client and end the stream
      */
     public void startStream(String contentType, Runnable onDrained, Consumer<FlotillaError> onFailure) {
         this.onDrained = onDrained;
@@ -284,7 +282,7 @@ public final class Exchange {
 
     private void writeStream(Runnable write) {
         connection.execute(() -> {
-            if (streaming) { // not if another response came first
+            if (streaming) { // false if another response was sent before the stream started
                 write.run();
                 connection.flush();
             }
@@ -398,7 +396,7 @@ public final class Exchange {
         }
     }
 
-    /** Tells the budget whether only the client can free this exchange's memory. */
+    /** Restarts the budget's stall timer if the exchange is waiting for the client, and stops it otherwise. */
     void awaitClient(boolean waiting) {
         if (account != null) {
             account.resetStallTimer(waiting);

@@ -40,7 +40,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final Router router;
     private final Semaphore apiConnections;
 
-    /** Netty copies each write to direct memory, so a response waits here until the socket has room. */
+    /** Response parts wait here until the socket has room, because Netty copies each write to direct memory. */
     private final Queue<Iterator<Write>> writes = new ArrayDeque<>();
 
     /** Set by the first API request, together with a permit of apiConnections. */
@@ -110,7 +110,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    /** Counts this connection as the API's until it closes. */
+    /** Counts this connection against http.api.max.connections until it closes; throws at the limit. */
     MemoryBudget.Connection admit(MemoryBudget budget) {
         if (memory == null) {
             if (!apiConnections.tryAcquire()) {
@@ -180,7 +180,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    /** Replaces the connection's one timeout. */
+    /** Sets the connection's timeout, cancelling any previous one. */
     void setTimeout(long ms, Runnable onTimeout) {
         clearTimeout();
         timeout = channel.eventLoop().schedule(onTimeout, ms, TimeUnit.MILLISECONDS);

@@ -20,7 +20,7 @@ public final class HttpException extends RuntimeException {
     private final int status;
     private final transient FlotillaError error;
 
-    /** A request that had no effect. */
+    /** For a request that had no effect: the outcome is NOT_APPLIED. */
     public HttpException(int status, ErrorCode code, String message) {
         this(status, FlotillaError.notApplied(code, message));
     }
@@ -50,7 +50,7 @@ public final class HttpException extends RuntimeException {
         }
     }
 
-    /** Logs a failure that is not an expected one. */
+    /** Converts any failure to an HTTP error. An unexpected one is logged and becomes a 500. */
     public static HttpException of(Throwable failure) {
         if (failure instanceof CompletionException && failure.getCause() != null) {
             return of(failure.getCause());
@@ -64,7 +64,7 @@ public final class HttpException extends RuntimeException {
                 FlotillaError.unknown(ErrorCode.UNKNOWN_SERVER_ERROR, "internal error; see the node's log"));
     }
 
-    /** Client input for an error message, shortened. */
+    /** Quotes and truncates client input for an error message. */
     public static String quote(String input) {
         return "'" + (input.length() > QUOTED_CHARS_MAX ? input.substring(0, QUOTED_CHARS_MAX) + "..." : input) + "'";
     }

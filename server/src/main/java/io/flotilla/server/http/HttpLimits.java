@@ -3,10 +3,10 @@ package io.flotilla.server.http;
 /**
  * The limits of the HTTP listener.
  *
- * @param apiConnectionsMax connections that have used the API; 0 if it is disabled
- * @param headersMs to send a request's headers, from its first byte or from connecting
- * @param pageMs to render and send a status page
- * @param idleMs between requests; also to get memory for a body, to send it, and to read any part of a response
+ * @param apiConnectionsMax maximum connections that have used the API; 0 if it is disabled
+ * @param headersMs timeout for receiving a request's headers, from its first byte or from connecting
+ * @param pageMs timeout for rendering and sending a status page
+ * @param idleMs timeout between requests; also for reserving a body's memory, receiving the body, and each write
  */
 public record HttpLimits(int apiConnectionsMax, long headersMs, long pageMs, long idleMs) {
     /** Connections that the API cannot occupy, so that it cannot lock out monitoring. */

@@ -134,7 +134,7 @@ public final class HttpListener implements AutoCloseable {
     }
 
     /**
-     * Closes the oldest connection that the API does not count, if possible one without a request. Refusing the new
+     * Closes the oldest connection that has not used the API, preferring one without a request. Refusing the new
      * connection would let idle ones lock out health checks.
      */
     private void makeRoom() {

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
  * @param tls adds TLS to an empty pipeline, if the listener uses it
  */
 public record HttpSecurity(Consumer<Channel> tls, ClientSecurity clients) {
-    /** Plaintext, and anonymous. */
+    /** No TLS and no authentication. */
     public static HttpSecurity none(Clock clock) {
         return new HttpSecurity(channel -> {}, ClientSecurity.none(clock));
     }

@@ -21,7 +21,7 @@ public final class Json {
 
     private Json() {}
 
-    /** Top-level values are separated by commas. */
+    /** Renders a sequence of top-level values, separated by commas. */
     public static ByteString values(Content values) {
         ByteString.Output bytes = ByteString.newOutput();
         try (JsonGenerator json = FACTORY.createGenerator(bytes)) {

@@ -14,7 +14,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 
-/** Reads a request body once the memory budget has room for it. Event loop only, until it is handed over. */
+/** Reads a request body once the memory budget has room for it. Event loop only, until it is passed to onRead. */
 public final class RequestBody {
     private final HttpConnection connection;
     private final Exchange exchange;
@@ -24,7 +24,7 @@ public final class RequestBody {
     private final LongUnaryOperator overheadBytes;
     private final MemoryBudget.Reservation reservation;
 
-    /** Handed over or aborted. */
+    /** Set once the body has been passed to onRead, or aborted. */
     private boolean done;
 
     RequestBody(
@@ -111,7 +111,7 @@ public final class RequestBody {
         exchange.fail(failure);
     }
 
-    /** Has no effect once the body is handed over. */
+    /** Stops reading and releases the memory. Has no effect once the body has been passed to onRead. */
     void abort() {
         if (!done) {
             done = true;
@@ -132,8 +132,8 @@ public final class RequestBody {
     }
 
     /**
-     * Replaces {@link #release}: keeps this much until the response is written. The response is then not charged, so
-     * the budget evicts the connection only if the client stops reading. Any thread.
+     * Alternative to {@link #release}: keeps this many bytes reserved until the response is written. The response is
+     * then not charged, so the budget evicts the connection only if the client stops reading. Any thread.
      */
     public void keepForResponse(long responseBytes) {
         shrink(responseBytes);

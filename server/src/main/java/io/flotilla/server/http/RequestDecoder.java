@@ -12,8 +12,8 @@ import io.netty.util.AsciiString;
 import java.util.List;
 
 /**
- * Netty's request decoder with a pause, so that pipelined requests and bodies without memory stay undecoded. While
- * paused it reads a little further, to notice a disconnect. Event loop only.
+ * A request decoder that can be paused, so that pipelined requests, and bodies that are waiting for memory, stay
+ * undecoded. While paused it reads a little ahead, to notice a disconnect. Event loop only.
  */
 final class RequestDecoder extends HttpRequestDecoder {
     /** The user event for the first byte of a request. */
@@ -40,7 +40,7 @@ final class RequestDecoder extends HttpRequestDecoder {
     void resume(Channel channel) {
         paused = false;
         channel.config().setAutoRead(true);
-        ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class); // it would swallow an empty read
+        ChannelHandlerContext tls = channel.pipeline().context(SslHandler.class); // would drop the empty read
         (tls == null ? channel.pipeline() : tls).fireChannelRead(Unpooled.EMPTY_BUFFER);
     }
 
@@ -79,7 +79,7 @@ final class RequestDecoder extends HttpRequestDecoder {
         // A truncated request gets no response.
     }
 
-    /** The superclass requests another read whenever it has decoded nothing, even without auto-read. */
+    /** Bypasses the superclass while auto-read is off, because it requests another read if it decoded nothing. */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) throws Exception {
         if (context.channel().config().isAutoRead()) {

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The node's one route table: the status pages, the console, and the API under {@code /v1}. Immutable. */
+/** The node's route table: the status pages, the console, and the API under {@code /v1}. Immutable. */
 public final class Router {
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
@@ -24,7 +24,7 @@ public final class Router {
 
     private final List<Route> routes;
 
-    /** @param pageThreads one is held until its page is sent, which bounds the memory for pages without the budget */
+    /** @param pageThreads each is held until its page is sent, which bounds the memory that pages take */
     public Router(List<Page> pages, Executor pageThreads, List<Route> api) {
         this.routes = Stream.concat(pages.stream().map(page -> route(page, pageThreads)), api.stream())
                 .toList();

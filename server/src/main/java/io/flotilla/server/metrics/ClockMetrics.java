@@ -3,7 +3,7 @@ package io.flotilla.server.metrics;
 import io.flotilla.broker.clock.BrokerClock;
 import java.util.Map;
 
-/** Whether a broker trusts its wall clock. Thread-safe. */
+/** A broker's clock skew, and whether it has paused expiry because of its clock. Thread-safe. */
 public record ClockMetrics(BrokerClock clock) implements MetricGroup {
     @Override
     public void read(Readings readings) {

@@ -49,7 +49,7 @@ public final class ClusterMetrics implements MetricGroup {
     }
 
     private void readCluster(Readings readings, QuorumStatus quorum) {
-        long applied = sources.appliedByAll().getAsLong(); // before the revision, which only rises
+        long applied = sources.appliedByAll().getAsLong(); // read first, so that it cannot exceed the revision
         MetadataImage image = sources.image().get();
         PartitionCounts partitions = PartitionCounts.of(image, any -> true);
         long registered = image.brokers().byId().size();

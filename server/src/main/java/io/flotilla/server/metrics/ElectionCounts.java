@@ -18,7 +18,7 @@ public final class ElectionCounts implements DeltaListener, MetricGroup {
     private final BooleanSupplier active;
     private final LongAdder elections = new LongAdder();
     private final LongAdder unclean = new LongAdder();
-    /** The image before the next delta. Apply thread only. */
+    /** The image to which the next delta applies. Apply thread only. */
     private MetadataImage image = MetadataImage.EMPTY;
 
     public ElectionCounts(BooleanSupplier active) {

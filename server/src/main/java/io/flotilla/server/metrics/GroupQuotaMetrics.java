@@ -2,7 +2,7 @@ package io.flotilla.server.metrics;
 
 import io.flotilla.broker.group.GroupQuota;
 
-/** Use and limits of this broker's group coordinator. Any thread. */
+/** The usage and limits of this broker's group coordinator. Thread-safe. */
 public final class GroupQuotaMetrics implements MetricGroup {
     private final GroupQuota quota;
 

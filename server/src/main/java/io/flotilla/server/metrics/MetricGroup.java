@@ -5,6 +5,5 @@ package io.flotilla.server.metrics;
  * linear in the number of partitions.
  */
 public interface MetricGroup {
-    /** Adds the current values. */
     void read(Readings readings);
 }

@@ -2,7 +2,7 @@ package io.flotilla.server.metrics;
 
 import io.flotilla.broker.log.disk.OpenFileCache;
 
-/** The broker's cache of open log files. Any thread. */
+/** The broker's cache of open log files. Thread-safe. */
 public final class OpenFileMetrics implements MetricGroup {
     private final OpenFileCache cache;
 

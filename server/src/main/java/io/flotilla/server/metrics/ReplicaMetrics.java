@@ -8,7 +8,7 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/** The replicas of a broker, as sums and maxima over all of them. Any thread. */
+/** The replicas of a broker, as sums and maxima over all of them. Thread-safe. */
 public final class ReplicaMetrics implements MetricGroup {
     private final int brokerId;
     private final Supplier<MetadataImage> image;

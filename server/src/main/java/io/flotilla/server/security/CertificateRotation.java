@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rejects reloaded stores with which peers would reject this node. The certificate in use is the baseline, since
- * clients may trust a CA that the node does not know, or reach it by another name. Called by one thread at a time.
+ * Rejects a reloaded key store or trust store that would make peers reject this node. Checks are relative to the
+ * current certificate: clients may trust another CA or use another host name. Called by one thread at a time.
  */
 final class CertificateRotation {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateRotation.class);
@@ -42,7 +42,7 @@ final class CertificateRotation {
         this.clock = clock;
     }
 
-    /** Records the chain as the one in use, or throws. At startup there is no other to keep, so it only warns. */
+    /** Accepts the chain, or throws if peers would reject it. The first load only warns, as there is no fallback. */
     void accept(List<X509Certificate> chain, X509TrustManager trust) throws GeneralSecurityException {
         Optional<String> distrust = distrust(chain, trust);
         if (!mutual

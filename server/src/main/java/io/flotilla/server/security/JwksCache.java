@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The token signing keys, kept until the JWKS endpoint returns new ones, however long it is down. Thread-safe; blocks.
+ * Caches the token signing keys, and keeps them for as long as the JWKS endpoint is down. Thread-safe; blocks.
  *
  * <p>Nimbus's cache has one rate limit for all fetches, so tokens with unknown key ids can keep it from renewing, and
  * then valid tokens fail too.
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 final class JwksCache implements JWKSource<SecurityContext>, MetricGroup {
     static final long REFRESH_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** After a failed fetch, and between fetches for unknown key ids, which any client can cause. */
+    /** The minimum delay after a failed fetch, and between fetches for unknown key ids, which any client can send. */
     static final long BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(JwksCache.class);
@@ -66,14 +66,14 @@ final class JwksCache implements JWKSource<SecurityContext>, MetricGroup {
         this.nextLookupNanos = nextRefreshNanos;
     }
 
-    /** Returns no key only if the endpoint has just confirmed that there is none; throws if it is not known. */
+    /** Returns an empty list only if this call fetched the JWKS and found no match. Throws on any other miss. */
     @Override
     public List<JWK> get(JWKSelector selector, @Nullable SecurityContext context) throws KeySourceException {
         List<JWK> cached = selector.select(keys);
         if (cached.isEmpty()) {
             fetching.lock();
         } else if (!fetching.tryLock()) {
-            return cached; // a hung endpoint holds up one login with a known key, not all
+            return cached; // another login is fetching; a hung endpoint must not block logins with cached keys
         }
         try {
             boolean fetched = false;

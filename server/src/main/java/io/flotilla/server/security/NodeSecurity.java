@@ -89,7 +89,7 @@ public final class NodeSecurity implements MetricGroup {
         }
     }
 
-    /** @param metadata empty until it is at least as new as this process */
+    /** Sets the source of ACLs, users and quotas. It must be empty while its metadata may predate this process. */
     public void follow(Supplier<Optional<MetadataImage>> metadata) {
         source = metadata;
     }
@@ -117,7 +117,7 @@ public final class NodeSecurity implements MetricGroup {
                         contexts -> channel.pipeline().addLast(new TlsDetector(contexts.client, authorizer.audit())));
     }
 
-    /** The same for the HTTP listener. */
+    /** As {@link #secureClient}, for the HTTP listener. */
     public void secureHttp(Channel channel) {
         tls.filter(any -> config.protocols().http().isTls())
                 .ifPresent(contexts -> channel.pipeline().addLast(new TlsDetector(contexts.http, authorizer.audit())));
@@ -151,7 +151,7 @@ public final class NodeSecurity implements MetricGroup {
         return tls.filter(any -> config.protocols().internal().isTls());
     }
 
-    /** Blocks on the files. */
+    /** Reloads the key store and trust store if they have changed. Blocks on file I/O. */
     public void reloadCertificates() {
         tls.ifPresent(NodeTls::reload);
     }

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 final class NodeTls implements MetricGroup {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
 
-    /** A resumed session skips the certificate checks. */
+    /** Short, because a resumed TLS session skips the certificate checks. */
     private static final long SESSION_SECONDS = 60;
 
     private static final int X509_V_ERR_CERT_HAS_EXPIRED = 10;
@@ -100,7 +100,7 @@ final class NodeTls implements MetricGroup {
                 config.protocols().acceptsPlaintext());
     }
 
-    /** Without a code, BoringSSL would send the peer an internal_error alert. */
+    /** Attaches an X.509 error code; without one, BoringSSL would send the peer an internal_error alert. */
     private static CertificateException rejection(String message, Throwable cause) {
         boolean expired = Throwables.getRootCause(cause) instanceof CertificateExpiredException;
         return new OpenSslCertificateException(
@@ -134,7 +134,7 @@ final class NodeTls implements MetricGroup {
         return material.authorities();
     }
 
-    /** Blocks on the files. */
+    /** Blocks on file I/O. */
     void reload() {
         try {
             if (material.reload()) {

@@ -10,8 +10,8 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.util.AsciiString;
 
 /**
- * Connects to another node without TLS, and lets a follower receive a response in one HTTP/2 frame and few reads. The
- * public way to reach gRPC's socket, a channel factory, would need event loops of its own. Closed by its channel.
+ * Connects to another node without TLS, and installs {@link LargeFrames} so that a fetch response fits one HTTP/2
+ * frame. Uses gRPC's internal API, because a channel factory would need its own event loops. Closed by its channel.
  */
 final class PlaintextPeerNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
     private final InternalProtocolNegotiator.ProtocolNegotiator plaintext = InternalProtocolNegotiators.plaintext();

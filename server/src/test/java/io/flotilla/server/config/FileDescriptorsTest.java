@@ -13,7 +13,7 @@ class FileDescriptorsTest {
     }
 
     @Test
-    void aLowLimitLeavesRoomForEverythingElse() {
+    void underALowLimitLogFilesTakeLessThanHalf() {
         assertThat(FileDescriptors.forLogFiles(0, 512)).isEqualTo(128);
         assertThat(FileDescriptors.forLogFiles(0, 256)).isEqualTo(16);
     }

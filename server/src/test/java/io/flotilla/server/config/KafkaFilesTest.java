@@ -54,7 +54,7 @@ class KafkaFilesTest {
     Path folder;
 
     @Test
-    void theStockFileIsAQuorumOfOne() throws Exception {
+    void kafkasDefaultFileGivesASingleVoterQuorum() throws Exception {
         NodeConfig config = load(STOCK);
 
         assertThat(config.quorum().voters()).containsExactly(Map.entry(1, new Endpoint("localhost", 10093)));
@@ -64,7 +64,7 @@ class KafkaFilesTest {
     }
 
     @Test
-    void aBrokerDerivesItsInternalPortAndItsControllersClusterId() throws Exception {
+    void aBrokerDerivesItsInternalPortAndTheSameClusterIdAsItsController() throws Exception {
         NodeConfig broker =
                 load(STOCK + "process.roles=broker\nnode.id=2\nlisteners=PLAINTEXT://b:9092\nadvertised.listeners=");
 
@@ -90,7 +90,7 @@ class KafkaFilesTest {
                 "listener.name.plaintext.sasl.enabled.mechanisms=PLAIN",
                 "create.topic.policy.class.name=x"
             })
-    void aSecuritySettingIsRefused(String line) {
+    void aSecuritySettingThatWouldBeIgnoredIsRefused(String line) {
         assertThatThrownBy(() -> load(STOCK + line))
                 .hasMessageContainingAll("1 problem", "never ignores a security setting")
                 .hasMessageNotContaining("secret");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each security key of a Kafka file means what it does in Kafka, or stops the node. */
+/** Each security key of a Kafka file either keeps its meaning or fails startup. */
 class KraftSecurityTest {
     private static final String SECURE = """
             process.roles=broker,controller
@@ -72,7 +72,7 @@ class KraftSecurityTest {
     }
 
     @Test
-    void anOverrideAdmitsTheFirstAdministratorsCertificate() throws Exception {
+    void commandLineOverridesCanEnableCertificateLoginForAKafkaFile() throws Exception {
         var overrides = Map.of("sasl.certificate.login.enable", "true", "ssl.client.auth", "requested");
         SecurityConfig security =
                 NodeConfig.load(file(SECURE), overrides, Map.of()).security();
@@ -163,7 +163,7 @@ class KraftSecurityTest {
                 // Kafka refuses these two files; here they would open INTERNAL in plaintext.
                 PLAINTEXT_PEERS + "listener.security.protocol.map=PEERS:PLAINTEXT,EXTERNAL:SASL_SSL",
                 PLAINTEXT_PEERS + "listeners=EXTERNAL://localhost:9092,CONTROLLER://localhost:9093",
-                // Kafka applies ACLs to its plaintext peers.
+                // Kafka applies ACLs to plaintext inter-broker and controller listeners; Flotilla does not.
                 PLAINTEXT_PEERS + "authorizer.class.name=" + SecurityConfig.AUTHORIZER
             })
     void keyThatIsUnsafeToIgnoreFailsStartup(String lines) {
@@ -174,7 +174,7 @@ class KraftSecurityTest {
     }
 
     @Test
-    void theShortestSessionOfAnyMechanismAppliesToAll() throws Exception {
+    void theShortestReauthIntervalOfAnyMechanismAppliesToAll() throws Exception {
         NodeConfig config = load(SECURE + """
                 connections.max.reauth.ms=9000
                 listener.name.external.plain.connections.max.reauth.ms=5000
@@ -185,7 +185,7 @@ class KraftSecurityTest {
     }
 
     @Test
-    void plaintextPeersThatAreSuperUsersInKafkaTooAreAccepted() throws Exception {
+    void aclsWithPlaintextInternalListenersAreAcceptedIfAnonymousIsASuperUser() throws Exception {
         SecurityConfig security = load(SECURE + PLAINTEXT_PEERS + "super.users=User:admin; User:ANONYMOUS\n"
                         + "authorizer.class.name=" + SecurityConfig.AUTHORIZER)
                 .security();
@@ -195,7 +195,7 @@ class KraftSecurityTest {
     }
 
     @Test
-    void plaintextPeersThatKafkaAdmitsWithoutAnAclGetAWarning() throws Exception {
+    void aclsWithPlaintextInternalListenersOnlyWarnIfEveryoneIsAllowedByDefault() throws Exception {
         NodeConfig config = load(SECURE + PLAINTEXT_PEERS + "allow.everyone.if.no.acl.found=true\n"
                 + "authorizer.class.name=" + SecurityConfig.AUTHORIZER);
 

@@ -80,7 +80,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void zooKeeperIsRefusedWithItsReplacement() {
+    void zooKeeperConnectIsRefusedAndTheErrorNamesItsReplacement() {
         assertThat(problems(Map.of("zookeeper.connect", "z:2181")))
                 .singleElement()
                 .asString()
@@ -174,7 +174,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void aHeartbeatTooSlowForItsSessionIsRefused() {
+    void aHeartbeatIntervalAboveHalfTheSessionTimeoutIsRefused() {
         assertThat(problems(Map.of("broker.heartbeat.interval.ms", "2000")))
                 .singleElement()
                 .asString()
@@ -229,7 +229,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void controllerDefaultsOnABrokerOnlyNodeGetAWarning() throws ConfigException {
+    void controllerKeysOnABrokerOnlyNodeGetAWarning() throws ConfigException {
         NodeConfig config = config(Map.of(
                 "process.roles",
                 "broker",
@@ -360,7 +360,7 @@ class NodeConfigTest {
     }
 
     @Test
-    void theRaftPortListensWhereTheInternalListenerDoes() throws ConfigException {
+    void raftBindsAWildcardAddressIfTheInternalListenerDoes() throws ConfigException {
         assertThat(config(Map.of()).raftListener()).isEqualTo(new Endpoint("127.0.0.1", 9094));
         assertThat(config(Map.of(
                                 "listeners", "CLIENT://0.0.0.0:9092,INTERNAL://0.0.0.0:9093",

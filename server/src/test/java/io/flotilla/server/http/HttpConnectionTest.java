@@ -129,7 +129,7 @@ class HttpConnectionTest {
     }
 
     @Test
-    void continueIsSentOnceTheChunkedBodyHasMemory() throws Exception {
+    void status100ContinueIsSentOnlyOnceMemoryForTheBodyIsReserved() throws Exception {
         open(LONG_TIMEOUTS);
         List<MemoryBudget.Reservation> held = exhaustBudget();
         Socket socket = send(POST + "Expect: 100-continue\r\nTransfer-Encoding: chunked\r\n" + CLOSE);
@@ -184,7 +184,7 @@ class HttpConnectionTest {
     }
 
     @Test
-    void aResponseIsChargedUntilTheClientReadsIt() throws Exception {
+    void aResponseCountsAgainstTheMemoryBudgetUntilTheClientReadsIt() throws Exception {
         open(LONG_TIMEOUTS);
         Socket socket = send("GET /v1/stream HTTP/1.0\r\n\r\n");
         Exchange stream = streams.take();
@@ -223,7 +223,7 @@ class HttpConnectionTest {
     }
 
     @Test
-    void pagesAreServedWhileTheApiIsAtItsLimit() throws Exception {
+    void statusPagesAreServedWhileTheApiIsAtItsConnectionLimit() throws Exception {
         open(LONG_TIMEOUTS);
         Socket first = send(STREAM);
         Exchange stream = streams.take();
@@ -243,7 +243,7 @@ class HttpConnectionTest {
     }
 
     @Test
-    void aRequestThatWaitsForAThreadIsFreedWithItsConnection() throws Exception {
+    void aQueuedRequestIsGarbageCollectedOnceItsConnectionCloses() throws Exception {
         BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
         BlockingQueue<WeakReference<Exchange>> requests = new LinkedBlockingQueue<>();
         Page page = new Page("/busy", () -> new Page.Response(200, "text/plain", "fine"));
@@ -276,7 +276,7 @@ class HttpConnectionTest {
     }
 
     @Test
-    void aProbeThatHalfClosesGetsItsPage() throws Exception {
+    void aClientThatHalfClosesStillGetsItsStatusPage() throws Exception {
         open(LONG_TIMEOUTS);
         Socket socket = send("GET http://node/page?%20 HTTP/1.1\r\n\r\n");
         socket.shutdownOutput();

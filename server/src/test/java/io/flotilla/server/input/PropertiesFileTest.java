@@ -44,7 +44,7 @@ class PropertiesFileTest {
     }
 
     @Test
-    void separatorsAndUrlsGetNoWarning() throws IOException {
+    void valuesThatOnlyResembleCommentsOrQuotesGetNoWarning() throws IOException {
         assertThat(read("a=#\nb=\"\nc=CLIENT://h:1\nd=/disk#2\ne=;\nf=it's\nf=it's")
                         .warnings())
                 .isEmpty();

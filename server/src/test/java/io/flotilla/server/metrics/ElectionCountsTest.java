@@ -47,7 +47,7 @@ class ElectionCountsTest {
     }
 
     @Test
-    void aNewTopicsFirstLeadersAreNotElected() {
+    void theFirstLeaderOfANewPartitionDoesNotCountAsAnElection() {
         decided(OrdersImage.led(1, 0, 1, 2, 3));
         counted(0, 0);
     }

@@ -19,7 +19,7 @@ class CertificateRotationTest {
     private static final String CLIENTS_ONLY = "CLIENT:SSL";
     private static final String HOST = "127.0.0.1";
 
-    // The lifetime in days tells which certificate is in use.
+    // Certificate lifetimes in days; the tests identify the certificate in use by its expiry.
     private static final int FIRST = 10;
     private static final int NEXT = 20;
 
@@ -90,7 +90,7 @@ class CertificateRotationTest {
     }
 
     @Test
-    void aCertificateThatPrecedesItsCaIsLoadedWithIt() throws Exception {
+    void aCertificateFromANewCaIsLoadedOnceTheCaIsTrusted() throws Exception {
         SecuredNode node = start(first, oldCa, MUTUAL);
 
         reload(node, node.keyStore, fromNewCa);
@@ -102,7 +102,7 @@ class CertificateRotationTest {
     @CsvSource(
             delimiter = '|',
             value = {MUTUAL + "|true", CLIENTS_ONLY + "|false"})
-    void theTrustStoreKeepsTheNodesOwnCaIfNodesAuthenticateEachOther(String protocols, boolean kept) throws Exception {
+    void aTrustStoreWithoutTheNodesCaIsRejectedOnlyWithMutualTls(String protocols, boolean kept) throws Exception {
         SecuredNode node = start(first, oldCa, protocols);
 
         reload(node, node.trustStore, newCa);
@@ -118,7 +118,7 @@ class CertificateRotationTest {
     }
 
     @Test
-    void aNodeWhoseCertificateNeverNamedItsHostRenewsIt() throws Exception {
+    void aRenewedCertificateNeedNotNameTheHostIfTheOldOneDidNot() throws Exception {
         SecuredNode node = start(new TestCa(folder.resolve("ca")).issue("other.example", FIRST), oldCa, CLIENTS_ONLY);
 
         reload(node, node.keyStore, forAnotherHost);

@@ -76,7 +76,7 @@ class JwtVerifierTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"JWT", "jwt", "application/jwt", "at+jwt", "application/at+jwt", "application/at+JWT"})
-    void anAccessTokenIsAcceptedUnderEachNameOfItsType(String type) throws Exception {
+    void aTokenIsAcceptedWithEverySpellingOfTheJwtAndAccessTokenTypes(String type) throws Exception {
         assertThat(logIn(key, type)).isEqualTo("User:alice");
     }
 
@@ -101,7 +101,7 @@ class JwtVerifierTest {
 
     @ParameterizedTest
     @ValueSource(ints = {503, 200})
-    void keysOutlastALongOutageWhileUnknownKeysArrive(int outageStatus) throws Exception {
+    void cachedKeysStayValidDuringALongJwksOutageDespiteTokensWithUnknownKeys(int outageStatus) throws Exception {
         logIn(key);
         status = outageStatus;
         jwks = "<html>down for maintenance</html>";

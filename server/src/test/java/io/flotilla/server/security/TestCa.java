@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A CA of scripts/make-certificate.sh, created with its first certificate. */
+/** A test CA that scripts/make-certificate.sh creates when it issues the first certificate. */
 record TestCa(Path folder) {
     String certificate() throws IOException {
         return Files.readString(folder.resolve("ca.pem"));

@@ -19,10 +19,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** Creates and deletes topics, and resets offsets. */
 final class AdminRoutes {
-    /** The parser builds a tree many times this size, outside the memory budget. Fits 10,000 offsets. */
+    /** Low because the parser builds a tree many times this size, outside the memory budget. Fits 10,000 offsets. */
     private static final int BODY_BYTES_MAX = 512 << 10;
 
-    /** Protobuf's parser ignores repeated keys and whatever follows the first value, so this one checks first. */
+    /** Validates the body first, because protobuf's JSON parser ignores duplicate keys and trailing data. */
     private static final JsonFactory STRICT = JsonFactory.builder()
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .build();
@@ -50,7 +50,7 @@ final class AdminRoutes {
         }));
     }
 
-    /** The body has the shape that {@link OffsetsRoute} returns, so that its response serves as a preview. */
+    /** The body has the shape that {@link OffsetsRoute} returns, so a client can preview a reset there. */
     static void resetOffsets(ApiCall call) {
         ReadRequest.Builder body = ReadRequest.newBuilder();
         readBody(call, body, () -> {

@@ -16,10 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * An admitted API request.
+ * An API request that has passed authentication and the connection limits.
  *
  * @param resource the topic or group in the path
- * @param caller has no deadline
+ * @param caller without a deadline; see {@link #callerWithin}
  */
 record ApiCall(
         Exchange exchange,

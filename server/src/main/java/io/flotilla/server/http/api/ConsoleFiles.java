@@ -17,7 +17,7 @@ final class ConsoleFiles {
     private static final Map<String, String> CONTENT_TYPES =
             Map.of("js", "text/javascript", "css", "text/css", "svg", "image/svg+xml", "html", "text/html");
 
-    /** The browser loads nothing from another origin, and refuses to parse a string as markup. */
+    /** The policy forbids loading from other origins, and assigning strings to HTML sinks such as innerHTML. */
     private static final Map<String, String> HEADERS = Map.of(
             "Content-Security-Policy",
             "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
@@ -27,7 +27,7 @@ final class ConsoleFiles {
 
     private ConsoleFiles() {}
 
-    /** Blocks. An empty name means the start page. */
+    /** Responds with the file; an empty name means index.html. Blocks. */
     static void send(Exchange exchange, String requested) {
         String name = requested.isEmpty() ? "index.html" : requested;
         Matcher valid = NAME.matcher(name);

@@ -42,7 +42,7 @@ public final class HttpApi {
         this.clock = clock;
     }
 
-    /** Requests get 503 before this call, and after its result is closed. Closing ends the open ones. */
+    /** Serves requests until the result is closed, which ends the open ones. Before and after, requests get 503. */
     public AutoCloseable serve(Backend started) {
         backend = started;
         return () -> {

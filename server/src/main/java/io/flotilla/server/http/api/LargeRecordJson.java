@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * its size. Used by one thread at a time.
  */
 final class LargeRecordJson extends AbstractIterator<ByteString> {
-    /** A larger record is the only one of its response. */
+    /** A larger record is written in pieces. It is always the only record of its ReadResponse. */
     private static final int SMALL_RECORD_BYTES_MAX = 1 << 20;
 
     /** A multiple of three, so that only the last base64 chunk is padded. */

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Returns the offsets at which a read would start, which the read's first response reports. Thread-safe. */
+/** Returns the offsets at which a read would start, by opening one and taking its first response. Thread-safe. */
 record OffsetsRoute(ApiCall call) implements ResponseSink<ReadResponse> {
     static final List<String> PARAMETERS = List.of("partition", "position", "timestamp_ms");
     private static final long TIMEOUT_MS = 10_000;

@@ -43,11 +43,11 @@ final class PublishParser {
             List.of("key", "value", "key_base64", "value_base64", "headers", "partition", "timestamp_ms");
     private static final List<String> HEADER_FIELDS = List.of("key", "value", "value_base64");
 
-    /** The end of a Jackson message that refers to its own settings. */
+    /** Matches the trailing advice in a Jackson message, which refers to Jackson's settings and is removed. */
     private static final Pattern JACKSON_ADVICE = Pattern.compile(
             "(: enable `| \\(not recognized as| \\(for \\w+ starting at| \\(consider enabling|, from `).*");
 
-    /** Canonical field names would be kept across requests. */
+    /** Without canonicalization, which would cache the clients' field names across requests. */
     private static final JsonFactory FACTORY = JsonFactory.builder()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .build();

@@ -14,10 +14,10 @@ import java.util.concurrent.CompletableFuture;
 
 /** Publishes records and creates producer tokens. */
 final class PublishRoutes {
-    /** The shortest record of a body, {@code {},}. */
+    /** The size of the shortest record in a body: an empty object and a comma. */
     private static final int RECORD_BYTES_MIN = 3;
 
-    /** About the JSON of one record's result. */
+    /** The approximate size of one record's result in the JSON response. */
     private static final int RESULT_BYTES = 96;
 
     private PublishRoutes() {}
@@ -30,7 +30,7 @@ final class PublishRoutes {
                     415,
                     "Content-Encoding " + HttpException.quote(coding) + " is not supported; send uncompressed JSON");
         }
-        // The request waits for all its memory before it is read. A charge after the append could evict the connection.
+        // Reserves all memory up front: charging it after the append could evict the client before its response.
         call.exchange()
                 .readBody(
                         call.backend().budget(),

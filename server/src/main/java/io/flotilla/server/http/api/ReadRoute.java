@@ -16,7 +16,7 @@ import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads a topic as one page or, if the client accepts server-sent events, as a tail. Thread-safe. */
+/** Reads one page of a topic, or streams it as server-sent events if the client accepts them. Thread-safe. */
 final class ReadRoute {
     static final List<String> PARAMETERS =
             List.of("partition", "position", "offset", "timestamp_ms", "cursor", "max_records", "encoding");

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes consumed records. Bytes that are not text get a field of their own, so they cannot be mistaken for it. */
+/** Writes consumed records as JSON. A key or value that is not text goes in key_base64 or value_base64. */
 final class RecordJson {
     static final ByteString START = ByteString.copyFromUtf8("{\"records\":[");
 
-    /** An escaped control character takes six bytes, so a larger value that has any is sent as base64. */
+    /** A larger value with control characters is sent as base64, because each would take six bytes as an escape. */
     private static final int ESCAPED_BYTES_MAX = 1 << 20;
 
     private RecordJson() {}

@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /** Collects a read into one JSON response. Thread-safe. */
 final class RecordPage implements ResponseSink<ReadResponse> {
-    /** The page ends with the response that takes it beyond this size. */
+    /** The page ends once the JSON of its records reaches this size. */
     private static final int FULL_BYTES = 1 << 20;
 
     private static final ByteString COMMA = ByteString.copyFromUtf8(",");
@@ -69,7 +69,7 @@ final class RecordPage implements ResponseSink<ReadResponse> {
         }
     }
 
-    /** Records read before the error make a short page; if the error persists, a later page reports it. */
+    /** Responds with the records read so far, if there are any; a lasting error then fails the next page. */
     @Override
     public synchronized void fail(FlotillaError error) {
         if (done) {
@@ -96,7 +96,7 @@ final class RecordPage implements ResponseSink<ReadResponse> {
         exchange.endStream();
     }
 
-    /** Ends the page, and returns it up to its last collected record. */
+    /** Stops collecting, and returns the page's JSON up to the end of its last record. */
     private ByteString takeStart() {
         done = true;
         memory.release(records.size());

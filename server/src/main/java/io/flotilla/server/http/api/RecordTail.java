@@ -56,7 +56,7 @@ final class RecordTail implements ResponseSink<ReadResponse> {
         }
     }
 
-    /** Sends a comment, or fails a read that has not started yet. */
+    /** Sends a keep-alive comment if the stream is idle, or times out a read that has had no response yet. */
     synchronized void keepAlive() {
         if (!started) {
             fail(ReadRoute.timedOut());

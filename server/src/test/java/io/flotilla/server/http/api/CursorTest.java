@@ -22,7 +22,7 @@ class CursorTest {
     }
 
     @Test
-    void aTruncatedOrForeignCursorIsRejected() {
+    void aCursorThatIsTruncatedOrFromAnotherTopicIsRejected() {
         Cursor cursor = new Cursor(TOPIC, 7);
         cursor.advance(Map.of(7, 0L));
         String text = cursor.encode();

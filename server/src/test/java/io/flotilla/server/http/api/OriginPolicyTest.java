@@ -33,7 +33,7 @@ class OriginPolicyTest {
             node1,       Sec-Fetch-Site, same-origin
             node1,       Sec-Fetch-Site, none
             """)
-    void allows(String host, String header, String value) {
+    void sameOriginRequestsToAKnownHostAreAllowed(String host, String header, String value) {
         assertThatCode(() -> check(host, header, value)).doesNotThrowAnyException();
     }
 
@@ -51,7 +51,7 @@ class OriginPolicyTest {
             node1,       Sec-Fetch-Site, same-site
             node1,       Sec-Fetch-Site, cross-site
             """)
-    void refuses(String host, String header, String value) {
+    void unknownHostsAndCrossOriginRequestsAreRefused(String host, String header, String value) {
         assertThatThrownBy(() -> check(host, header, value))
                 .isInstanceOfSatisfying(
                         HttpException.class, e -> assertThat(e.status()).isEqualTo(403));
