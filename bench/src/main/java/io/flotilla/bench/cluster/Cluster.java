@@ -146,7 +146,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    /** Returns at once for a negative duration. */
+    /** Sleeps for the duration; returns at once if it is negative. */
     public static void pause(Duration duration) throws IOException {
         try {
             TimeUnit.NANOSECONDS.sleep(duration.toNanos());
@@ -229,7 +229,7 @@ public final class Cluster implements AutoCloseable {
         syncedTopics = synced;
     }
 
-    /** Later load generators run one at a time, in one JVM per client library. */
+    /** Makes later load generators share one JVM per client library, in which they run one at a time. */
     public void reuseDrivers() {
         reuseDrivers = true;
     }

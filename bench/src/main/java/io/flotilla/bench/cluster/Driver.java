@@ -15,7 +15,7 @@ public final class Driver implements AutoCloseable {
     private final Path log;
     private final BufferedReader lines;
 
-    /** Whether the process is a shell that outlives this load generator. */
+    /** Whether the process is a shared {@code drive shell} JVM, which outlives this load generator. */
     private final boolean borrowed;
 
     private Driver(String name, Process process, Path log, boolean borrowed) {
@@ -36,7 +36,7 @@ public final class Driver implements AutoCloseable {
         return new Driver(arguments.get(0), process, log, false);
     }
 
-    /** Runs a load generator in this shell, after the previous one has ended. */
+    /** Runs a load generator in this {@code drive shell} process, after the previous one has ended. */
     Driver run(List<String> arguments) throws IOException {
         writeLine(String.join(" ", arguments));
         return new Driver(arguments.get(0), process, log, true);
@@ -56,7 +56,7 @@ public final class Driver implements AutoCloseable {
         throw new IOException("the load generator '" + name + "' exited without printing '" + word + "'; see " + log);
     }
 
-    /** Sends a one-word request, and returns the rest of the line that echoes it. */
+    /** Sends a one-word request and returns the response, which the driver prints after that word. */
     public String request(String word) throws IOException {
         writeLine(word);
         return await(word);

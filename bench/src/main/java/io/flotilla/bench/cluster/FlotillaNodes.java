@@ -6,7 +6,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Flotilla's combined nodes, started without the launcher so that they get the same JVM flags as Kafka's. */
+/** Flotilla nodes with both roles, started without the launcher script to get the same JVM flags as Kafka's. */
 public final class FlotillaNodes implements Nodes {
     private static final int CLIENT = 0;
     private static final int INTERNAL = 1;

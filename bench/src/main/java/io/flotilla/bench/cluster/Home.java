@@ -11,7 +11,7 @@ import java.util.List;
  * @param flotillaLib the jars of the distribution
  * @param benchLib the jar of the load generators
  * @param kafka the directory with Kafka's jars in lib, and log4j2.properties
- * @param work the directory for node data, emptied after each round
+ * @param work the directory for node data; a cluster deletes its own after a successful run
  * @param jvmOptions additional options for every node and load generator
  */
 public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<String> jvmOptions) {
@@ -32,7 +32,7 @@ public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<
         return command;
     }
 
-    /** With Kafka's client, its versions of the libraries that both systems use come first. */
+    /** For Kafka's client, Kafka's jars come first, so that its versions of shared libraries are used. */
     String driverClassPath(LoadClients client) {
         String own = jars(benchLib) + ":" + jars(flotillaLib);
         return client == LoadClients.KAFKA ? jars(kafka.resolve("lib")) + ":" + own : own;

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Mutual TLS on every port, and ACLs. Both systems take the same certificates and nearly the same keys.
+ * Mutual TLS on every port, and ACLs. Both systems use the same certificates and nearly the same settings.
  *
  * @param script scripts/make-certificate.sh
  * @param acls how many ACLs of other principals the cluster holds, besides those of the load generator
@@ -38,7 +38,7 @@ public record Security(Path script, int acls) {
         }
     }
 
-    /** Kafka authorizes its nodes like clients, so they are super users. */
+    /** A node's security settings. Kafka applies ACLs to its own nodes too, so they are made super users. */
     static List<String> properties(LoadClients system, Path secrets, int node, int nodes) {
         String nodePrincipals = IntStream.rangeClosed(1, nodes)
                 .mapToObj(id -> ";User:CN=node-" + id + ",OU=flotilla-node")

@@ -44,7 +44,7 @@ public record WireBytes(Map<String, Long> byConnection) {
         return new WireBytes(bytes);
     }
 
-    /** Connections that were closed in between are not counted. */
+    /** The bytes transferred since the earlier sample, excluding connections that have closed since. */
     public long since(WireBytes earlier) {
         return byConnection.entrySet().stream()
                 .mapToLong(now -> now.getValue() - earlier.byConnection.getOrDefault(now.getKey(), 0L))

@@ -3,7 +3,7 @@ package io.flotilla.bench.drive;
 import io.flotilla.model.time.Clock;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the gaps between acknowledgements. Written by the client's thread and read by the driver's. */
+/** Tracks the gaps between acknowledgements. Updated by the producer's I/O thread, read by the main thread. */
 final class AckGaps {
     private final Clock clock;
     private long failed;

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 
 /**
  * Runs one request per line of standard input, and prints the request followed by its result. The admin client stays
- * connected, so that the parent can time a request without the start of a JVM.
+ * connected, so that the times that the parent process measures exclude JVM startup.
  */
 @Command(name = "admin", description = "Create and query topics, as requested on standard input.")
 final class AdminCommand implements Callable<Integer> {

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Creates the ACLs of a secure round, with Kafka's admin client against either system. */
+/** Creates the ACLs for {@code --secure}, with Kafka's admin client against either system. */
 @Command(name = "create-acls", description = "Allow the load generator its topics and groups, and add unrelated ACLs.")
 final class CreateAclsCommand implements Callable<Integer> {
     @Mixin

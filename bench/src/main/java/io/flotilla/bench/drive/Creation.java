@@ -35,7 +35,7 @@ final class Creation {
         }
     }
 
-    /** Retries a query that a cluster cannot serve yet, or not within the admin client's short timeout. */
+    /** Retries a query for up to two minutes, because a starting cluster may fail it or respond too slowly. */
     static <T> T retry(Supplier<T> query) {
         Clock clock = new SystemClock();
         long beganNanos = clock.nanos();

@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.UUID;
 
 /**
- * Generates click-stream events with unique IDs, recurring users and fields of few values. At 400 bytes, zstd
+ * Generates click-stream events with unique IDs, recurring users and low-cardinality fields. At 400 bytes, zstd
  * compresses a batch of them about 5.5 times. Used by one thread.
  */
 final class JsonEvents {

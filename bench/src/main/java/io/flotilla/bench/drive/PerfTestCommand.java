@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 final class PerfTestCommand implements Callable<Integer> {
     private static final int RECORD_BYTES = 1024;
 
-    /** The summary, which unlike the progress lines has percentiles. */
+    /** Matches the producer tool's summary line, which unlike its progress lines has percentiles. */
     private static final Pattern PRODUCED =
             Pattern.compile("(?m)^(\\d+) records sent, ([\\d.]+) records/sec .*99\\.9th");
 

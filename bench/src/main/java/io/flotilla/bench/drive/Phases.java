@@ -32,7 +32,7 @@ final class Phases {
                         .collect(Collectors.joining(" ")));
     }
 
-    /** Without --duration, a load generator handles a fixed number of records instead. */
+    /** Whether --duration was given; otherwise the load generator handles a fixed number of records. */
     boolean isTimed() {
         return durationSeconds > 0;
     }

@@ -180,7 +180,7 @@ final class ProduceCommand implements Callable<Integer> {
         }
     }
 
-    /** Gives each producer a fixed subset of the partitions, so that open batches do not multiply. */
+    /** Gives each producer a fixed subset of the partitions, so that not all keep a batch open for every partition. */
     private void send(long index, byte[] value, LoadProducer.Done done) {
         int slot = (int) (index % Math.max(connections, options.partitions));
         producers.get(slot % connections).send(slot % options.partitions, value, done);

@@ -13,7 +13,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** The ACLs of a secure round. Loaded only with Kafka's client on the class path. */
+/** The ACLs for {@code --secure}. Loaded only with Kafka's client on the class path. */
 public final class KafkaAcls {
     private static final int PER_REQUEST = 1_000;
     private static final int TENANTS = 100;
@@ -21,8 +21,8 @@ public final class KafkaAcls {
     private KafkaAcls() {}
 
     /**
-     * Allows the principal all groups and the topics with this prefix. Adds {@code others} ACLs of other principals for
-     * similarly named topics, half of them prefixed.
+     * Grants the principal all operations on the cluster, all groups and the topics with this prefix. Adds {@code
+     * others} ACLs of other principals for similarly named topics, half of them prefixed.
      */
     public static void create(String bootstrap, String principal, String topicPrefix, int others) {
         List<AclBinding> acls = new ArrayList<>();

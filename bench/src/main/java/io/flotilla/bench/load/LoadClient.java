@@ -5,13 +5,13 @@ import java.util.Map;
 
 /** An adapter over Flotilla's or Kafka's Java client, so that each load generator is written once. */
 public interface LoadClient {
-    /** The settings of throughput runs, beyond acks=all and idempotence, which are both systems' defaults. */
+    /** Producer settings for filling topics. Both systems default to acks=all and idempotence. */
     Map<String, String> BULK = Map.of(
             "linger.ms", "5",
             "batch.size", "131072",
             "buffer.memory", "67108864");
 
-    /** The settings of latency runs. */
+    /** Producer settings that send each record at once. */
     Map<String, String> NO_LINGER = Map.of("linger.ms", "0");
 
     /** Receives a group member's rebalance callbacks, during a poll. */
@@ -23,7 +23,7 @@ public interface LoadClient {
 
     LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener);
 
-    /** Subscribes a consumer that lives until the process ends. Returns its poll, which waits up to 100 ms. */
+    /** Subscribes a consumer that lives until the process ends. Returns a task that polls it for up to 100 ms. */
     Runnable subscribe(String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener);
 
     LoadAdmin admin(String bootstrap);

@@ -25,7 +25,6 @@ public interface LoadConsumer extends AutoCloseable {
         throw new IllegalStateException("no records received for 60 s");
     }
 
-    /** Seeks to the beginning of all partitions. */
     void toBeginning();
 
     @Override

@@ -20,7 +20,7 @@ import java.util.OptionalInt;
  * @param rounds one line of the results file each
  */
 record Measurement(String workload, List<String> options, List<JsonNode> rounds) {
-    /** The metric that the workload is ranked by. */
+    /** The JSON field with the workload's main result. */
     static final String VALUE = "value";
 
     /**
@@ -60,7 +60,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
         return rounds.get(0).path("unit").asText();
     }
 
-    /** Ascending; empty if the variant did not run or has no such metric. */
+    /** The metric's value in each round, ascending; empty if the variant did not run or has no such metric. */
     List<Double> values(Variant variant, String metric) {
         return rounds.stream()
                 .filter(round -> round.path("variant").asText().equals(variant.toString()) && round.has(metric))
@@ -69,7 +69,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
                 .toList();
     }
 
-    /** NaN without values. */
+    /** NaN if the variant did not run or has no such metric. */
     double median(Variant variant, String metric) {
         return Series.median(values(variant, metric));
     }

@@ -12,7 +12,7 @@ import java.util.function.Function;
 
 /** Builds gnuplot scripts that write SVG to standard output. Points are medians; error bars span the rounds. */
 final class Plots {
-    /** The workload whose scale is varied, and its own partition count. */
+    /** The workload that is plotted against partitions and connections, and its default partition count. */
     private static final String GROWTH_WORKLOAD = "produce-300p";
 
     private static final int GROWTH_PARTITIONS = 300;

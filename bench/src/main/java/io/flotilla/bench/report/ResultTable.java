@@ -49,7 +49,7 @@ final class ResultTable {
         if (measured.isLatency()) {
             labels.put(measured.latencyMetric() + "_p99_ms", "p99, ms");
         }
-        // An acknowledgement workload moves too few bytes for a cost per byte.
+        // A workload that measures ack latency sends too few bytes for a meaningful cost per byte.
         if (!measured.overridesScale() && (!measured.isLatency() || measured.has("e2e_p50_ms"))) {
             labels.put("broker_cpu_s_per_gb", "CPU s/GB");
             labels.put("wire_bytes_per_byte", "Wire bytes");

@@ -14,7 +14,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The only member of a new group, with default settings; acknowledges every response. Used by one thread. */
+/** Reads with StreamService.Consume as the only member of a new group, and acks every delivery. Not thread-safe. */
 public final class StubConsumer implements LoadConsumer {
     private final ManagedChannel channel;
     private final String topic;

@@ -6,7 +6,7 @@ enum Client {
     OWN(""),
     KAFKA(", with Kafka's client against both systems");
 
-    /** The end of a workload's description. */
+    /** The suffix for a workload's description. */
     final String note;
 
     Client(String note) {

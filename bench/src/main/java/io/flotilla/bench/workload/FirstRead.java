@@ -6,7 +6,7 @@ import java.time.Duration;
 
 /** One pass over a cached topic that was not written or read recently, so that Flotilla must verify its checksums. */
 record FirstRead(String name, Consume consume) implements SharedWorkload {
-    /** Longer than Flotilla trusts a range that it appended or verified. */
+    /** Longer than the minute for which Flotilla skips the checksums of data that it has appended or verified. */
     private static final Duration IDLE = Duration.ofSeconds(70);
 
     @Override

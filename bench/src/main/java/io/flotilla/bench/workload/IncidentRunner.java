@@ -19,7 +19,7 @@ final class IncidentRunner implements AutoCloseable {
     private static final long TIMEOUT_NANOS = 120_000_000_000L;
     /** Long enough for a session to end, a leader to be elected and the client to find it. */
     private static final long WATCH_NANOS = 8_000_000_000L;
-    /** A shorter time since the last acknowledgement means that they have resumed. */
+    /** Acknowledgements count as resumed once the last one is at most this old. */
     private static final double OPEN_MS_MAX = 500;
 
     private static final int WARM_UP_ACKS = 500;

@@ -12,7 +12,7 @@ record LeaderKill(String name, boolean kafkaClient) implements Workload {
     private static final int NODES = 3;
     private static final int TOPICS_MAX = 20;
     private static final int WARM_UP_ACKS = 2_500;
-    /** The gaps are watched for this long plus the longest gap, and at most {@link #WATCH_MS_MAX}. */
+    /** After the kill, measuring lasts this long plus the longest gap so far, and at most {@link #WATCH_MS_MAX}. */
     private static final long RESUMED_MS = 4_000;
 
     private static final long WATCH_MS_MAX = 20_000;

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Measures one loopback TCP connection: its rate from memory, and the CPU cost of sending a cached file with and
- * without sendfile. The difference bounds what file regions could save between brokers.
+ * without sendfile. The difference is the most that zero-copy transfers could save in replication.
  */
 record Loopback(Clock clock, int seconds) {
     private static final int MIB = 1 << 20;
@@ -31,7 +31,7 @@ record Loopback(Clock clock, int seconds) {
         void send(long position, SocketChannel socket) throws IOException;
     }
 
-    /** CPU time covers both ends. */
+    /** The CPU time includes both the sender and the receiver. */
     private record Rate(double megabytesPerSecond, double cpuSecondsPerGigabyte) {}
 
     Map<String, Double> measure(Path directory) throws IOException, InterruptedException, ExecutionException {

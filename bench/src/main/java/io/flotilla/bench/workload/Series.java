@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The rounds of one system. Used by one thread. */
+/** The results of all rounds of one variant. Used by one thread. */
 public final class Series {
     private final List<Double> values = new ArrayList<>();
     private final List<Double> cpuSeconds = new ArrayList<>();

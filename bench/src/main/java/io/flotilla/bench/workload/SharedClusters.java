@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A running cluster of each system. One is under load at a time and the other is idle; SIGSTOP would expire its
- * sessions. Used by one thread.
+ * A running cluster of each system. Only one is under load at a time. The idle one is not suspended, because SIGSTOP
+ * would expire its broker sessions. Used by one thread.
  */
 final class SharedClusters implements AutoCloseable {
     private static final Duration QUIET_SAMPLE = Duration.ofMillis(200);
@@ -44,7 +44,7 @@ final class SharedClusters implements AutoCloseable {
         }
     }
 
-    /** Runs a workload once. Unless {@code measured}, it does not wait for an idle machine or topic. */
+    /** Runs a workload once. If {@code measured}, first waits for the topic's idle time and for idle clusters. */
     Workload.Figure run(SharedWorkload workload, Variant variant, LoadOptions options, boolean measured)
             throws IOException {
         Cluster cluster = variant.system() == LoadClients.KAFKA ? kafka : flotilla;
@@ -69,7 +69,7 @@ final class SharedClusters implements AutoCloseable {
         return figure;
     }
 
-    /** Keeps the writeback and the JIT compilation that one round leaves behind out of the next. */
+    /** Waits for the previous round's writeback and JIT compilation, so that they do not affect the next. */
     private void settle() throws IOException {
         flotilla.syncFileSystem();
         for (int i = 0; i < QUIET_SAMPLES_MAX; i++) {

@@ -33,10 +33,10 @@ import picocli.CommandLine.Spec;
 /** Measures the table of docs/benchmarks.md. Rows share clusters that are started and warmed up once. */
 @Command(name = "table", description = "Measure the rows of docs/benchmarks.md.", mixinStandardHelpOptions = true)
 public final class TableCommand implements Callable<Integer> {
-    /** At their own rates, fixed-rate workloads would take minutes to reach the thresholds of C2. */
+    /** Speeds up the warm-up: at their normal rates, fixed-rate workloads take minutes to trigger C2 compilation. */
     private static final int WARM_UP_RATE_FACTOR = 4;
 
-    /** Reaches SYSTEM/NODE/server.log, but no log segment. */
+    /** A search depth that finds SYSTEM/NODE/server.log, but no log segment. */
     private static final int LOG_DEPTH = 3;
 
     private final Clock clock = new SystemClock();
@@ -99,7 +99,7 @@ public final class TableCommand implements Callable<Integer> {
         return status;
     }
 
-    /** The next cluster reuses the directories of the one that failed. */
+    /** Copies a failed cluster's server logs elsewhere, because the next cluster reuses its directories. */
     private Path keepLogs(TableRow row) throws IOException {
         Path work = Files.createDirectories(clusterOptions.work());
         Path kept = work.resolveSibling("failed").resolve(row.name());
@@ -150,7 +150,7 @@ public final class TableCommand implements Callable<Integer> {
         }
     }
 
-    /** Each system gets the same time, which Flotilla's variants share. */
+    /** Both systems get the same warm-up time; Flotilla's is split between its variants. */
     private void warmUp(SharedClusters clusters, TableRow row) throws IOException {
         int seconds = row.workload().nodes() == 1 ? warmUp : 2 * warmUp;
         for (Variant variant : row.variants()) {

@@ -18,7 +18,7 @@ final class TableFile {
     private final Map<String, List<String>> linesByRow = new LinkedHashMap<>();
     private final Set<String> replaced = new HashSet<>();
 
-    /** Fails if the file is not writable or has other content than results. */
+    /** Fails if the file is not writable or is not in JSON Lines format. */
     TableFile(Path file) throws IOException {
         this.file = file;
         TableRow.ALL.forEach(row -> lines(row.name()));

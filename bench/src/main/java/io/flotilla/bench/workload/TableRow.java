@@ -13,7 +13,7 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
     private static final List<Variant> NO_FSYNC = List.of(REPLICATED, KAFKA);
     private static final List<Variant> DEFAULTS = List.of(SYNCED, KAFKA);
 
-    /** Writes come first: their warm-ups would evict the topics of the reads from the page cache. */
+    /** Produce rows come first, because their warm-ups would evict the consume rows' topics from the page cache. */
     static final List<TableRow> ALL = List.of(
             plain("produce-1k", BOTH),
             plain("produce-300p", BOTH),

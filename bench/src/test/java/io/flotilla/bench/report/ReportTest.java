@@ -89,7 +89,7 @@ class ReportTest {
     }
 
     @Test
-    void aLineThatIsNotAResultIsNamed() {
+    void invalidLineIsRejectedWithItsLineNumber() {
         String gnuplotCommand = produce("kafka", 1, "").replace("produce-300p", "x'; reset; '");
         for (String line : List.of("{\"workload\":", "[]", gnuplotCommand)) {
             assertThatThrownBy(() -> read("{\"workload\":\"machine\"}", "", line))

@@ -27,7 +27,7 @@ class TableFileTest {
     }
 
     @Test
-    void anotherKindOfFileIsNotOverwritten() throws IOException {
+    void fileThatIsNotAResultsFileIsNotOverwritten() throws IOException {
         Path file = Files.writeString(directory.resolve("notes.md"), "# Notes");
 
         assertThatThrownBy(() -> new TableFile(file)).hasMessageContaining("is not a results file");

@@ -39,7 +39,7 @@ final class SimulatedDirectory implements SimulatedNode {
         changed();
     }
 
-    /** The disk's change counter at the last change here, excluding subdirectories. */
+    /** The value of the disk's change counter when this directory or one of its files last changed. */
     long lastChange() {
         return lastChange;
     }

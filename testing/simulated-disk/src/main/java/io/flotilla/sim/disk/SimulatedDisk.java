@@ -43,8 +43,8 @@ public final class SimulatedDisk implements Disk {
     }
 
     /**
-     * Fails the power after this many more operations. The next operation and all later ones throw
-     * {@link PowerLostError}, until {@link #restorePower}.
+     * Lets this many more modifications or fsyncs succeed, then fails the power. All later ones throw {@link
+     * PowerLostError}, until {@link #restorePower}.
      *
      * @param hook runs when the power fails, and is expected to {@link #crash} the disk
      */
@@ -67,7 +67,7 @@ public final class SimulatedDisk implements Disk {
         power.failNextSync();
     }
 
-    /** Whether such an fsync has failed since the last crash, so that visible data may never become durable. */
+    /** Whether {@link #failNextSync} has fired since the last crash, so visible data may never become durable. */
     public boolean hasDroppedWrites() {
         return power.hasDroppedWrites();
     }
@@ -115,7 +115,7 @@ public final class SimulatedDisk implements Disk {
 
     /**
      * A counter that changes whenever {@link #seen} or {@link #stored} would show different entries or file contents
-     * for the directory. Subdirectories are not covered.
+     * for the directory. Changes inside its subdirectories are not counted.
      */
     public long changeCount(String directory) {
         long last = root.lastChange();

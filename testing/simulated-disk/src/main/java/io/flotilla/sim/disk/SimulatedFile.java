@@ -103,7 +103,7 @@ final class SimulatedFile implements SimulatedNode {
         parent.changed();
     }
 
-    /** Replaces bytes up to the end of the file. Rewritten pages are dirty again, even after a failed fsync. */
+    /** Overwrites bytes, but never extends the file. Rewritten pages are dirty again, even after a failed fsync. */
     void overwrite(int position, ByteBuffer source) {
         int end = position + Math.min(source.remaining(), size - position);
         for (int sector = position - position % SECTOR_BYTES; sector < end; sector += SECTOR_BYTES) {
@@ -174,7 +174,7 @@ final class SimulatedFile implements SimulatedNode {
         sync();
     }
 
-    /** Sectors reach the device in any order, and one that is being written may be left partly old. */
+    /** Randomly restores all or part of an earlier version of the sector, as a lost or torn overwrite does. */
     private void revert(int sector, List<byte[]> versions, Random random) {
         if (random.nextBoolean()) {
             byte[] old = versions.get(random.nextInt(versions.size()));

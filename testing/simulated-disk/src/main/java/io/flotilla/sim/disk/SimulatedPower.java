@@ -32,7 +32,7 @@ final class SimulatedPower {
         changes++;
     }
 
-    /** A counter of possible changes to the disk. */
+    /** Increases with every operation that may have changed the disk. */
     long changes() {
         return changes;
     }
@@ -110,7 +110,7 @@ final class SimulatedPower {
     /**
      * Counts an fsync of {@code what}, or fails it.
      *
-     * @param forget drops the data that it should have persisted
+     * @param forget run if {@link #failNextSync} fails it; drops the data that it should have persisted
      */
     void sync(String what, Runnable forget) {
         if (nextSyncFails) {

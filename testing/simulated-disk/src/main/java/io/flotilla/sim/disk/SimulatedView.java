@@ -16,7 +16,7 @@ public final class SimulatedView {
     }
 
     /**
-     * A file's current state.
+     * The metadata of one file in this view.
      *
      * @param rewrites changes whenever existing bytes are modified or removed; while it is constant, the file has only
      *     grown

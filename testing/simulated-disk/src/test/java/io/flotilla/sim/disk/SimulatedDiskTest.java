@@ -77,7 +77,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void fsyncWorksAgainAfterTruncatingTheDroppedData() {
+    void fsyncWorksAgainAfterTruncatingTheDataOfAFailedFsync() {
         var file = disk.create("a");
         disk.syncDirectory("");
         append(file, 1, 2);

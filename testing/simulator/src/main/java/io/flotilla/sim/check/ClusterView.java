@@ -24,7 +24,6 @@ public interface ClusterView {
     /** The partition's replicas on all nodes that store or run one, ordered by node id. */
     List<ReplicaView> replicas(PartitionId partition);
 
-    /** The history of acknowledged, committed and served records. */
     RunHistory histories();
 
     /** The data that faults have destroyed, and the guarantees that still hold. */

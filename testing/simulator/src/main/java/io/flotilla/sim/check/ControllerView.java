@@ -6,7 +6,7 @@ import io.flotilla.model.image.PartitionState;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The committed metadata, as derived from the whole simulated metadata log. */
+/** The committed metadata of the simulated metadata log, regardless of what any node has applied. */
 public interface ControllerView {
     /** The image after all committed commands. */
     MetadataImage image();
@@ -27,7 +27,7 @@ public interface ControllerView {
                 .orElse(1);
     }
 
-    /** The leader of the metadata log, which may not have been notified yet. */
+    /** The leader of the metadata log; that node may not have learned of its election yet. */
     OptionalInt leader();
 
     /** Term of the metadata log. */

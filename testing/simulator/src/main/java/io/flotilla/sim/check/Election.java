@@ -10,7 +10,7 @@ import io.flotilla.model.id.IncarnationId;
  * @param risky whether the controller reported that committed records may be missing
  */
 public record Election(int leader, int leaderEpoch, IncarnationId incarnation, Kind kind, boolean risky) {
-    /** The set from which the leader was chosen, in the partition's previous state. */
+    /** What the new leader was before the election: an ISR member, an ELR member, and so on. */
     public enum Kind {
         /** The first leader of a new partition. */
         FIRST,

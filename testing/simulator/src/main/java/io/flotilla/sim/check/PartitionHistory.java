@@ -19,10 +19,11 @@ public final class PartitionHistory {
     private long trueHighWatermark;
     private long deletable;
     private long deletedEnd;
-    /** For each key, the last offset that a deposed leader considered committed, which may have been correct. */
+    /** For each key, its last offset below a deposed leader's high watermark. Compaction may have relied on it. */
     private final TreeMap<Integer, Long> claimedOffsets = new TreeMap<>();
     /**
-     * The highest high watermark of any leader. Corruption may hide the records just below it, which can have any key.
+     * The highest high watermark reported. It exceeds {@code trueHighWatermark} if corruption made committed records
+     * unreadable; their keys are then unknown, so any record may have been superseded.
      */
     private long highestHighWatermark;
 
@@ -42,8 +43,8 @@ public final class PartitionHistory {
     }
 
     /**
-     * Each batch as it was when a confirmed leader's high watermark first passed it, keyed by its first newly committed
-     * offset.
+     * Each batch as it was when the current leader's high watermark first passed it, keyed by the first of its offsets
+     * that was not committed before.
      */
     public NavigableMap<Long, StoredBatch> committed() {
         return Collections.unmodifiableNavigableMap(committed);
@@ -58,7 +59,7 @@ public final class PartitionHistory {
 
     /**
      * Whether compaction may have removed the record at this offset, because a later one with its key is committed.
-     * Only records of compacted topics have keys.
+     * Always false for a topic that is not compacted.
      */
     public boolean isSuperseded(long offset) {
         if (highestHighWatermark > trueHighWatermark && !lastOffsets.isEmpty()) {
@@ -98,17 +99,17 @@ public final class PartitionHistory {
         return was.isEmpty() || was.equals(left) || (left.isEmpty() && (offset < deletable || isSuperseded(offset)));
     }
 
-    /** The highest high watermark of a leader that the committed metadata confirms. */
+    /** The highest high watermark that any leader has reached before it was deposed. */
     public long trueHighWatermark() {
         return trueHighWatermark;
     }
 
-    /** The highest valid log start: the largest offset for which DeleteRecords was requested. */
+    /** The upper bound for any log start offset: the largest offset for which DeleteRecords was requested. */
     public long logStart() {
         return deletable;
     }
 
-    /** The lowest valid log start of a leader: the largest offset for which DeleteRecords succeeded. */
+    /** The lower bound for a leader's log start offset: the largest offset for which DeleteRecords succeeded. */
     public long deletedEnd() {
         return deletedEnd;
     }
@@ -151,7 +152,7 @@ public final class PartitionHistory {
                 i < batches.size() && batches.get(i).nextOffset() <= to;
                 i++) {
             StoredBatch batch = batches.get(i);
-            long from = Math.max(batch.baseOffset(), trueHighWatermark); // compaction may have extended it downwards
+            long from = Math.max(batch.baseOffset(), trueHighWatermark); // compaction may lower a base offset
             if (committed.putIfAbsent(from, batch) == null) {
                 remember(batch, lastOffsets);
             }

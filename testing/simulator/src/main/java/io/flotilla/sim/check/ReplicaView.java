@@ -7,7 +7,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import java.util.Optional;
 
-/** A read-only view of one replica: its running partition and its files. If the node is down, it has only files. */
+/** A read-only view of one replica: its in-memory state and its files. If the node is down, it has only files. */
 public interface ReplicaView {
     NodeView node();
 

@@ -6,8 +6,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * The history of every partition in a run. It is updated before the invariants are checked, so it includes the current
- * event. An invariant that needs the earlier state implements {@link RunObserver}, and is notified first.
+ * The history of every partition in a run. It already includes an event when the invariants are checked after it. An
+ * invariant that needs the earlier state implements {@link RunObserver}, and is notified before this history.
  */
 public final class RunHistory implements RunObserver {
     private final TreeMap<PartitionId, PartitionHistory> partitions = new TreeMap<>();
@@ -18,7 +18,8 @@ public final class RunHistory implements RunObserver {
     }
 
     /**
-     * Replaces the partition's history, after a permitted data loss, with the leader's log below its high watermark.
+     * Replaces the partition's history with the leader's log below its high watermark. Used once the partition has
+     * recovered from a permitted data loss, which is one that exceeds the {@link LossBudget}.
      */
     public void reset(ReplicaView leader, long highWatermark) {
         PartitionHistory history = new PartitionHistory();

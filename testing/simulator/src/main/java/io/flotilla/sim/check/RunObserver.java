@@ -25,38 +25,38 @@ public interface RunObserver {
      */
     default void outOfRange(PartitionId partition, int server, long position) {}
 
-    /** A consumer received the latest offset; {@code ackedEnd} is the acknowledged end when it sent the request. */
+    /** A consumer received the latest offset; {@code ackedEnd} is 1 + the last offset acked before its request. */
     default void latestOffsetReturned(PartitionId partition, int server, long end, long ackedEnd) {}
 
     /** A leader received a request to delete the records below the offset. */
     default void deleting(PartitionId partition, long below) {}
 
-    /** That request succeeded: the records are permanently deleted. */
+    /** A DeleteRecords request succeeded: the records below the offset are permanently deleted. */
     default void deleted(PartitionId partition, long below) {}
 
-    /** A follower reported to its leader that it holds all offsets below this one, at the topic's durability. */
+    /** A follower reported to its leader that it holds all offsets below this one, fsynced if the topic is synced. */
     default void reported(NodeView node, PartitionId partition, int leaderEpoch, long offset) {}
 
     /**
-     * A deposed leader, which has not learned of that yet, advanced its high watermark. This can be correct: if it is
+     * A leader that does not yet know that it was deposed advanced its high watermark. This can be correct: if it was
      * the only in-sync replica, no other can be elected.
      */
     default void committedByDeposedLeader(ReplicaView leader, long to) {}
 
-    /** A leader that the committed metadata confirms advanced its high watermark. */
+    /** The current leader, according to the committed metadata, advanced its high watermark. */
     default void committed(ReplicaView leader, long from, long to) {}
 
     /**
      * A replica's log end decreased, by a truncation or a reset of the log.
      *
-     * @param watermark the replica's high watermark; the new end if all records below that had been deleted
+     * @param watermark its high watermark before the truncation, or {@code to} if the log held no record below that
      */
     default void truncated(ReplicaView replica, long from, long to, long watermark) {}
 
     /** A replica reported that it is truncating to {@code from}, below its high watermark. */
     default void droppedCommitted(NodeView node, PartitionId partition, long from, long watermark) {}
 
-    /** The committed metadata has a new leader. */
+    /** The controller has committed the election of a partition leader. */
     default void elected(PartitionId partition, Election election) {}
 
     /** A node's process is about to end, possibly within an event; this is the last chance to read its state. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One batch as stored in a segment file. Immutable. */
 public final class StoredBatch {
-    /** Stands for a record that no simulated producer wrote. */
+    /** The value of a record that is missing, or that no simulated producer wrote. */
     public static final long NO_VALUE = -1;
 
     private final BatchView view;
@@ -28,7 +28,7 @@ public final class StoredBatch {
         this.hash = (long) view.crc() << 32 | view.headerCrc() & 0xffff_ffffL;
     }
 
-    /** A view into a copy of the file. */
+    /** The batch's bytes, in a copy of the segment file. */
     public BatchView view() {
         return view;
     }
@@ -67,12 +67,12 @@ public final class StoredBatch {
         return view.lastSequence();
     }
 
-    /** Covers the offset, epoch, append time and records. */
+    /** A hash of the base offset, leader epoch, append time and records. */
     public long hash() {
         return hash;
     }
 
-    /** In offset order; compaction may have removed some. */
+    /** The records in offset order; compaction may have removed some. */
     public List<StoredRecord> records() {
         List<StoredRecord> known = records;
         if (known == null) {
@@ -98,7 +98,7 @@ public final class StoredBatch {
                 : records().stream().filter(record -> record.offset() == offset).findFirst();
     }
 
-    /** The value at an offset within the batch. */
+    /** The value at an offset within the batch, or {@link #NO_VALUE}. */
     public long valueAt(long offset) {
         return recordAt(offset).map(StoredRecord::value).orElse(NO_VALUE);
     }

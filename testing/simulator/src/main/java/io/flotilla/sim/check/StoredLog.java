@@ -32,7 +32,7 @@ public final class StoredLog {
      * Reads segments in order.
      *
      * @param baseOffsets of the segments, ascending
-     * @param contents bytes of each
+     * @param contents the bytes of each segment
      */
     public static StoredLog of(List<Long> baseOffsets, List<byte[]> contents) {
         long start = baseOffsets.isEmpty() ? 0 : baseOffsets.get(0);
@@ -75,7 +75,7 @@ public final class StoredLog {
         return new StoredLog(logStart, all, all.size());
     }
 
-    /** Bytes of the batches from an offset on. */
+    /** The total size in bytes of the batches that start at or after the offset. */
     public long bytesIn(long base) {
         long bytes = 0;
         for (int i = count - 1; i >= 0 && shared.get(i).baseOffset() >= base; i--) {
@@ -84,7 +84,7 @@ public final class StoredLog {
         return bytes;
     }
 
-    /** An identity that stays the same while the log only grows, so that checks can resume where they stopped. */
+    /** A token that is the same object while the log only grows, so that checks can resume where they stopped. */
     public Object lineage() {
         return shared;
     }
@@ -94,7 +94,7 @@ public final class StoredLog {
         return logStart;
     }
 
-    /** In order, without a gap. */
+    /** The batches in offset order, without gaps. */
     public List<StoredBatch> batches() {
         return Collections.unmodifiableList(shared.subList(0, count));
     }

@@ -7,6 +7,6 @@ package io.flotilla.sim.check;
  * @param value the number that its producer assigned, unique within the run
  */
 public record StoredRecord(long offset, int key, long value) {
-    /** The record has no key from a simulated producer. */
+    /** The record has no four-byte key. Clients write those only to the compacted topic. */
     static final int NO_KEY = -1;
 }

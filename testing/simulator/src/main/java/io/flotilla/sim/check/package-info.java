@@ -1,5 +1,5 @@
 /**
- * The basis of the invariant checks: read-only views of a simulated cluster, and the history of a run. Knows nothing of
+ * What the invariant checks read: read-only views of a simulated cluster, and the history of a run. Knows nothing of
  * how the cluster is simulated.
  */
 @NullMarked

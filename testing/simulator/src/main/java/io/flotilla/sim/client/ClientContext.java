@@ -13,7 +13,7 @@ import java.util.List;
  *
  * @param bootstrap the bootstrap servers
  * @param names the partitions that they write and read
- * @param checks observes their responses
+ * @param checks where they report the responses that they receive
  */
 public record ClientContext(
         World world, Wire wire, List<Endpoint> bootstrap, List<PartitionName> names, Checks checks) {
@@ -27,6 +27,6 @@ public record ClientContext(
         return new ClientContext(world, wire, bootstrap, others, new Checks(observer, checks.histories()));
     }
 
-    /** The observer of the clients' responses, and the history of the run. */
+    /** The observer to which clients report the responses that they receive, and the history of the run. */
     public record Checks(RunObserver observer, RunHistory histories) {}
 }

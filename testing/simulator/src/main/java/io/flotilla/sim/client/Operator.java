@@ -76,7 +76,7 @@ public final class Operator {
         world.at(PAUSE_NANOS, this::work);
     }
 
-    /** Keeps creating the topic until it exists. */
+    /** Creates the topic, and retries whenever it does not exist. */
     public void want(TopicPlan plan) {
         wanted.put(plan.name(), new Wanted(plan, 0));
     }
@@ -86,7 +86,7 @@ public final class Operator {
         return recreated.getOrDefault(name, 0);
     }
 
-    /** Whether a topic that is being recreated has not been deleted yet, or not been created again. */
+    /** Whether a {@link #recreate} is in progress: the old topic still exists, or the new one does not exist yet. */
     public boolean isRecreating() {
         return deletedIds.entrySet().stream()
                 .anyMatch(topic -> committed
@@ -137,7 +137,7 @@ public final class Operator {
         alterMinIsr(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER, "", minIsr);
     }
 
-    /** Publishes the value as a controller with a different file would; the active controller then restores its own. */
+    /** Sets the static default, as a controller with another server.properties would; the active one reverts it. */
     public void setStaticMinIsr(int minIsr) {
         submit(Command.newBuilder()
                 .setSetStaticConfigs(SetStaticConfigsCommand.newBuilder()

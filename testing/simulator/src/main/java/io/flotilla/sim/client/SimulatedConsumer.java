@@ -52,7 +52,7 @@ public final class SimulatedConsumer {
     /**
      * The next offset to read from a partition.
      *
-     * @param history the partition's history at that time, which a permitted data loss may have replaced since
+     * @param history the partition's history at the last read; it is replaced after a permitted data loss
      */
     private record Position(PartitionId partition, PartitionHistory history, long next) {}
 
@@ -110,7 +110,7 @@ public final class SimulatedConsumer {
     private void take(FetchEvent event) {
         if (event instanceof FetchEvent.Region region) {
             if (BatchCheck.storedRegion(region.batches().duplicate()) != null) {
-                corruptResponses++; // a corrupt disk; like the real consumer, drop the response and fetch again
+                corruptResponses++; // read from a corrupt disk; drop the response and start over
                 restart(region.partition());
                 return;
             }
@@ -185,11 +185,11 @@ public final class SimulatedConsumer {
         process.at((1 + random.nextLong(QUERY_INTERVAL_MS_MAX)) * World.MS, this::queryLatestOffset);
     }
 
-    /** Reports the latest offset to the observer, unless the topic has been recreated since the request. */
+    /** Reports the latest offset to the observer, unless the topic was recreated or its history reset meanwhile. */
     private final class LatestOffsetListener implements FetchTransport.OffsetListener {
         private final PartitionName name;
         private final Optional<PartitionId> queried;
-        /** The partition's history at the time of the request; a permitted data loss may have replaced it since. */
+        /** The partition's history at the time of the request; it is replaced after a permitted data loss. */
         private final Optional<PartitionHistory> history;
 
         private final long ackedEnd;

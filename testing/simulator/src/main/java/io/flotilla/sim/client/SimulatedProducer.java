@@ -38,7 +38,7 @@ public final class SimulatedProducer {
     private final ClientContext context;
     private final int host;
     private final Random random;
-    /** A separate generator for keys, so that drawing them does not shift the other draws. */
+    /** A separate generator for keys, so that using keys does not change the other random choices. */
     private final Random keys;
 
     private final OsProcess process;
@@ -142,14 +142,14 @@ public final class SimulatedProducer {
         }
     }
 
-    /** Few enough that most records are superseded soon. */
+    /** One of only a few keys, so that compaction soon has records to remove. */
     private byte[] key() {
         return ByteBuffer.allocate(Integer.BYTES).putInt(keys.nextInt(KEYS)).array();
     }
 
     /**
-     * Writes one final record to each partition, as soon as the producer has room, and then stops. The faults are
-     * healed by then, so these records must be acknowledged.
+     * Stops the random load, and writes one final record to each partition as soon as the producer's buffer has room.
+     * {@link #unacknowledged} reports their progress.
      */
     public void writeFinalRecords(List<PartitionName> names) {
         stopping = true;
@@ -181,7 +181,6 @@ public final class SimulatedProducer {
         stopping = true;
     }
 
-    /** The number of records in flight. */
     public long inFlight() {
         return inFlight;
     }

@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 
 /**
- * Maps topic names to IDs for checking stub clients. StreamService exposes no topic IDs, so a response can be
- * attributed to a partition only until the operator starts to recreate its topic.
+ * Maps topic names to IDs, to check clients that use the StreamService gRPC stub. That API exposes no topic IDs, so a
+ * response can be attributed to a partition only until the operator starts to recreate its topic.
  */
 public record StableTopics(ClusterView cluster, Operator operator) {
     public Optional<PartitionId> id(PartitionName name) {
@@ -36,7 +36,7 @@ public record StableTopics(ClusterView cluster, Operator operator) {
         return operator.recreated(topic.name()) == 0;
     }
 
-    /** Returns a lookup of the topic's partitions by number that omits those that may lose records from now on. */
+    /** Maps partition numbers to ids; empty if the topic was recreated or may have lost records since this call. */
     public IntFunction<Optional<PartitionId>> intactFromNow(String topic) {
         List<PartitionHistory> histories = List.copyOf(cluster.histories().all().values());
         return number -> id(new PartitionName(topic, number))

@@ -7,7 +7,7 @@ import io.flotilla.client.internal.routing.TopicView;
 import io.flotilla.model.id.PartitionId;
 import java.util.Optional;
 
-/** Resolves topic names with the metadata that a client had when it last advanced; a recreated topic has a new id. */
+/** Resolves topic names to ids with the metadata of a client's last loop iteration. A recreated topic has a new id. */
 final class TopicNames {
     private ClusterView view = ClusterView.EMPTY;
 

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /** The settings of a topic that a run creates. */
 public record TopicPlan(String name, int partitions, int replicas, int minIsr, Durability durability) {
-    /** The name of the optional compacted topic, the only one whose records have keys. */
+    /** The name of the optional compacted topic, the only one whose records have four-byte keys. */
     private static final String COMPACTED = "compacted";
 
     /** One or two topics with few partitions, usually with three replicas and min.insync.replicas=2. */

@@ -5,7 +5,7 @@ import java.util.OptionalInt;
 
 /** A topic starts to inherit min.insync.replicas, and the dynamic or the static cluster default changes. */
 final class ChangedDefaultMinIsr implements Fault {
-    /** Raised briefly and lowered again. A minimum of 1 would excuse most losses and make the seed vacuous. */
+    /** The temporary default. It is raised, not lowered: a minimum of 1 would permit most data losses. */
     private static final int RAISED_MIN_ISR = 3;
 
     @Override
@@ -16,7 +16,7 @@ final class ChangedDefaultMinIsr implements Fault {
     @Override
     public boolean inject(FaultContext context) {
         List<String> topics = List.copyOf(context.image().topics().byName().keySet());
-        // The offsets topic inherits the default, and no fault changes its minimum.
+        // Skip runs with groups: the offsets topic inherits the default, and its minimum must not change.
         if (topics.isEmpty() || context.env().settings().groupPartitions() > 0) {
             return false;
         }

@@ -1,6 +1,6 @@
 package io.flotilla.sim.fault;
 
-/** Adds or removes a user with an ACL and a quota, so that snapshots, replays and the feed carry them. */
+/** Adds or removes a user with an ACL and a quota, to cover them in metadata snapshots, replay and the feed. */
 final class ChangedUser implements Fault {
     private static final int USERS = 3;
 

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Flips a bit on a running leader, in records that a follower has yet to fetch: the follower is cut off for a while,
- * and the bit is among the records written meanwhile. Only if another replica has a good copy.
+ * Disconnects a follower for a while, then flips a bit on the running leader in the records that the follower has yet
+ * to fetch. The bit is flipped only if the loss budget allows the loss of the leader's replica.
  */
 final class CorruptLeader implements Fault {
     static final String KIND = "leader-spoiled";

@@ -15,9 +15,9 @@ import java.util.TreeMap;
  * Kills all nodes and flips a bit in one replica's last batch. That node restarts first, so that it may be elected. The
  * corruption looks like a torn write, but a batch that was synced and reported must not be treated as one (R19).
  *
- * <p>In a variant the disk is slow, and then full when it syncs the batch, so that it cannot record the synced offset
- * and must not report it (docs/design/storage-format.md). Another replica then restarts first, and thereby leaves the
- * ISR, and the third restarts last. The corrupt replica restarts between them, and is the one to be elected.
+ * <p>In a variant, the disk fills up while the batch is being fsynced, so the replica cannot persist its synced offset
+ * and must not report that offset to the leader (docs/design/storage-format.md). A second replica then restarts first,
+ * which removes it from the ISR. The corrupt replica restarts next, so that it is the candidate, and the third last.
  */
 final class CorruptTail implements Fault {
     static final String KIND = "tail-spoiled";
@@ -116,7 +116,7 @@ final class CorruptTail implements Fault {
             world.at(POLL_NANOS, () -> awaitSync(context, node, before, untilNanos));
             return;
         }
-        node.slowBy(1); // lets any report arrive before the nodes are killed
+        node.slowBy(1); // so that a wrongly reported offset reaches the leader before the nodes are killed
         context.healAfter(context.between(30, 150), () -> {
             if (!context.isHealed() && context.losses().mayDestroy(node.id(), synced.get())) {
                 killAllAndLetItLead(context, node, synced.get());

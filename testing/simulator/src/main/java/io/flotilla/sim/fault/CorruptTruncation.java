@@ -10,8 +10,8 @@ import io.flotilla.sim.world.World;
 
 /**
  * Makes a follower truncate to its new leader's log, after a bit flip has made an earlier batch appear to extend past
- * the truncation point (R19). If the follower truncates at that batch, the new leader is killed before the follower can
- * fetch the lost records again.
+ * the truncation point (R19). If the follower wrongly truncates that batch too, the new leader is killed before the
+ * follower can fetch the lost records again.
  */
 final class CorruptTruncation implements Fault {
     static final String KIND = "cut-spoiled";

@@ -9,10 +9,10 @@ import java.util.List;
 
 /**
  * Isolates a leader with unreplicated appends, and reconnects it once its successor has committed other records at
- * those offsets. It must acknowledge neither the appends (R14) nor their retries (R20).
+ * those offsets. The old leader must acknowledge neither the appends (R14) nor their retries (R20).
  *
- * <p>A producer abandons its in-flight requests when it learns of a new leader, which hides a wrong acknowledgement. So
- * one producer is kept from refreshing its metadata, but still receives the old leader's responses.
+ * <p>A producer abandons its in-flight requests when it learns of a new leader, which would hide a wrong
+ * acknowledgement. So one producer is kept from refreshing its metadata, but still receives the old leader's responses.
  */
 final class DeposedLeader implements Fault {
     private static final String KIND = "leader-deposed";

@@ -7,7 +7,7 @@ import io.flotilla.sim.node.Node;
 enum DiskFailure implements Fault {
     /** Every write fails. */
     WRITES,
-    /** Every fsync fails, or a single one, whose data no later fsync persists. */
+    /** Either every fsync fails, or a single one fails and later ones do not persist the data that it lost. */
     SYNCS;
 
     @Override

@@ -24,8 +24,8 @@ enum DiskReplacement implements Fault {
     }
 
     /**
-     * Replaces the disk with a copy from an earlier incarnation. A directory records only which incarnations used it
-     * (R6), so a copy from the same incarnation could not be detected.
+     * Copies the disk, restarts the node, and later restores the copy. The restart is needed because a log directory
+     * records only which incarnations used it (R6), so a rollback within one incarnation cannot be detected.
      */
     private boolean rollBack(FaultContext context, Node node) {
         if (!node.running()) {

@@ -2,7 +2,7 @@ package io.flotilla.sim.fault;
 
 import io.flotilla.model.image.PartitionState;
 
-/** Requests a preferred leader election, for which the current leaders drain and resign. */
+/** Requests a preferred leader election, in which the current leaders hand over gracefully. */
 final class ElectedPreferred implements Fault {
     @Override
     public String kind() {

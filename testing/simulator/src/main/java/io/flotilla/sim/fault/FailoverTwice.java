@@ -115,7 +115,7 @@ final class FailoverTwice implements Fault {
         }
     }
 
-    /** Times the crash to fall near the node's truncation to the new leader's log. */
+    /** In half of the cases, crashes the node at about the time that it truncates to the new leader's log. */
     private static void crashSometimes(FaultContext context, Node node) {
         if (!context.isHealed() && context.random().nextBoolean()) {
             context.healAfter(context.between(200, 2_500), () -> {

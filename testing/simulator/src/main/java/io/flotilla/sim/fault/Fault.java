@@ -6,7 +6,8 @@ public interface Fault {
     String kind();
 
     /**
-     * Injects the fault at a random target. Returns whether it took effect; one that takes effect later counts itself.
+     * Injects the fault at a random target, and returns whether it took effect. A fault that takes effect later returns
+     * false, and calls {@code FaultContext.countInjected} at that time.
      */
     boolean inject(FaultContext context);
 }

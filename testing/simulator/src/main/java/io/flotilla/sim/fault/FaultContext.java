@@ -85,7 +85,6 @@ public final class FaultContext {
         });
     }
 
-    /** Counts a fault of this kind that took effect. */
     void countInjected(String kind) {
         countInjected.merge(kind, 1, Integer::sum);
         env.world().trace().say("fault", kind);
@@ -96,7 +95,7 @@ public final class FaultContext {
         return countInjected;
     }
 
-    /** Whether faults are disabled. */
+    /** Whether faults are disabled, between {@link #heal} and {@link #unheal}. */
     boolean isHealed() {
         return healed;
     }

@@ -4,7 +4,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.node.Node;
 import java.util.List;
 
-/** Flips a bit of a stored batch while its node is down, if another replica has a good copy. */
+/** Flips a bit of a stored batch while its node is down, if the loss budget allows it. */
 final class FlippedBit implements Fault {
     @Override
     public String kind() {

@@ -22,7 +22,7 @@ final class LateResponse implements Fault {
 
     private static final long POLL_NANOS = 2 * World.MS;
 
-    /** Below the time after which a follower closes the stream to a silent leader. */
+    /** Shorter than the timeout after which a follower closes its stream to an unresponsive leader. */
     private static final long TIMEOUT_NANOS = 1_800 * World.MS;
 
     /** @param next the replica that the controller will elect */
@@ -39,7 +39,7 @@ final class LateResponse implements Fault {
         return false; // counted when the response arrives
     }
 
-    /** The failover must be quick, so the active controller neither dies nor has its probes of the leader delayed. */
+    /** The failover must be quick, so neither the leader nor the delayed follower may be the active controller. */
     private static List<Roles> candidates(FaultContext context) {
         int controller = context.env().metadata().log().leader();
         List<Roles> candidates = new ArrayList<>();
@@ -59,7 +59,7 @@ final class LateResponse implements Fault {
         return candidates;
     }
 
-    /** The steps of one injection. Every hold ends by itself, so a step that times out undoes nothing. */
+    /** The steps of one injection. Held responses are released by a timer, so a timeout needs no cleanup. */
     private static final class Sequence {
         private final FaultContext context;
         private final World world;
@@ -97,7 +97,7 @@ final class LateResponse implements Fault {
             await(() -> nextLeads(leader -> leader.reportedBy(roles.follower().id()) >= 0), () -> overtake(deliver));
         }
 
-        /** The next leader's records reach the follower after the delayed response. */
+        /** Holds back the new leader's responses, and delivers the old leader's once the new one has appended. */
         private void overtake(Runnable deliver) {
             hold(roles.follower(), roles.next());
             await(() -> nextLeads(leader -> leader.logEnd() > leader.epochStart()), () -> {

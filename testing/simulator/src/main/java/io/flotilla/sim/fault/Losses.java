@@ -24,10 +24,9 @@ import java.util.stream.Stream;
  * have been in sync for a while; records committed from then on must be kept again.
  */
 public final class Losses implements LossBudget, RunObserver {
-    /** Longer than any process pause, so that no stale response is still in flight. */
+    /** How long all replicas must be in sync. Longer than any process pause, so no stale response is in flight. */
     private static final long RECOVERED_NANOS = 12 * World.SECOND;
 
-    /** The cluster state that the accounting reads. */
     public interface ClusterState {
         MetadataImage committed();
 
@@ -54,7 +53,7 @@ public final class Losses implements LossBudget, RunObserver {
     private final ClusterState cluster;
     /** The metadata revision at which each replica was destroyed. */
     private final TreeMap<Replica, Long> destroyed = new TreeMap<>();
-    /** The revision at which each replica of a {@code replicated} topic lost unsynced data. */
+    /** The revision at which each replica of a {@code replicated} topic may have lost unsynced data. */
     private final TreeMap<Replica, Long> torn = new TreeMap<>();
     /** The revision at which each replica had a bit flipped, possibly still undetected. */
     private final TreeMap<Replica, Long> corrupted = new TreeMap<>();
@@ -67,9 +66,9 @@ public final class Losses implements LossBudget, RunObserver {
     private final Map<Integer, Long> diskLost = new TreeMap<>();
     /** Partitions with a replica whose disk was replaced or corrupted. */
     private final TreeSet<PartitionId> replaced = new TreeSet<>();
-    /** The lowest value that min.insync.replicas had since all replicas were complete. */
+    /** The lowest value of min.insync.replicas since the partition last recovered. */
     private final Map<PartitionId, Integer> lowestMinIsr = new TreeMap<>();
-    /** The current min.insync.replicas, and the partitions for which it changed since all replicas were complete. */
+    /** The current min.insync.replicas, and the partitions for which it has changed since they last recovered. */
     private final Map<PartitionId, Integer> minIsr = new TreeMap<>();
 
     private final TreeSet<PartitionId> minIsrMoved = new TreeSet<>();
@@ -95,8 +94,8 @@ public final class Losses implements LossBudget, RunObserver {
     }
 
     /**
-     * A change of min.insync.replicas cleared the ELR (R7), although its members were complete, and then the rest of
-     * the ISR was lost. After that single loss the controller knows no electable replica.
+     * Whether the partition has no electable replica because a change of min.insync.replicas cleared the ELR (R7) and
+     * the ISR was then lost. This can happen after a single loss, although the former ELR members are complete.
      */
     private boolean isLeftWithoutCandidates(PartitionId partition) {
         return minIsrMoved.contains(partition)
@@ -141,7 +140,7 @@ public final class Losses implements LossBudget, RunObserver {
         return suspensions;
     }
 
-    /** Catches up with the metadata and the time, and clears the replicas that have recovered. */
+    /** Processes the new metadata revisions, and clears the losses of replicas and partitions that have recovered. */
     public void update() {
         MetadataImage image = cluster.committed();
         for (long revision = lastRevision + 1; revision <= image.revision(); revision++) {
@@ -174,7 +173,7 @@ public final class Losses implements LossBudget, RunObserver {
         });
     }
 
-    /** A new replica may be assigned to a broker that has lost its disk but is still registered as before. */
+    /** Counts a new replica as destroyed if its broker has lost a disk and has not registered again since. */
     private void countEarlierLosses(MetadataImage image, PartitionId partition, PartitionState state) {
         for (var replica : state.replicas()) {
             Long since = diskLost.get(replica.brokerId());
@@ -190,7 +189,7 @@ public final class Losses implements LossBudget, RunObserver {
         }
     }
 
-    /** Runs for every revision, because one event may lower a minimum and restore it, with a loss in between. */
+    /** Runs for every revision, because min.insync.replicas may be lowered and restored within one event. */
     private void recordMinIsr(MetadataImage image) {
         forEachPartition(image, (id, topic) -> {
             PartitionState state = topic.partition(id.partition()).orElseThrow();
@@ -210,7 +209,7 @@ public final class Losses implements LossBudget, RunObserver {
                 && state.isr().stream().noneMatch(node -> isDestroyed(node, partition));
     }
 
-    /** Restores the partition's guarantees, from its current contents. */
+    /** Reinstates the partition's guarantees. If they were suspended, its history restarts from the leader's log. */
     private void restoreGuarantee(PartitionId partition, int minIsr) {
         lowestMinIsr.put(partition, minIsr);
         minIsrMoved.remove(partition);
@@ -220,7 +219,10 @@ public final class Losses implements LossBudget, RunObserver {
         }
     }
 
-    /** Marks the partition if its losses may leave no electable replica, even if the minimum was lowered only later. */
+    /**
+     * If the losses exceed the budget, allows the partition to stay offline and, if a {@code replicated} topic may have
+     * lost unsynced data, to lose records. Lowering min.insync.replicas after a loss can also exceed the budget.
+     */
     private void checkBudget(PartitionId partition) {
         if (lost(partition).count() > lostMax(partition)) {
             stalled.add(partition);
@@ -248,7 +250,7 @@ public final class Losses implements LossBudget, RunObserver {
         }
     }
 
-    /** A replica that was reassigned away and back starts again, with a new log or with what its disk has. */
+    /** Whether the replica was removed and assigned again after the revision, so its earlier loss no longer counts. */
     private static boolean isAssignedAfter(MetadataImage image, Replica replica, long revision) {
         return image.topics()
                 .partition(replica.partition())
@@ -338,8 +340,8 @@ public final class Losses implements LossBudget, RunObserver {
     }
 
     /**
-     * Records a corrupt batch in the node's replica. Recovery detects it only above the recovery point; if it was
-     * synced, the replica is then not electable until it is rebuilt.
+     * Records a corrupt batch in the node's replica. Log recovery detects it only above the recovery point. If a
+     * detected batch had been fsynced, the replica is not electable until it is rebuilt.
      */
     void corrupt(int node, PartitionId partition) {
         replaced.add(partition);
@@ -380,7 +382,7 @@ public final class Losses implements LossBudget, RunObserver {
         });
     }
 
-    /** The data is intact, but the replicas are not electable; too many such failures leave no candidate. */
+    /** Counts the replicas as destroyed: their data is intact, but they are no longer electable. */
     @Override
     public void directoryFailed(NodeView node, List<PartitionId> partitions) {
         partitions.forEach(partition -> destroy(node.id(), partition));

@@ -7,7 +7,8 @@ import io.flotilla.sim.world.World;
 
 /**
  * Voters apply committed entries with random delays, and a broker loses the metadata feed of its own node. It switches
- * to another voter's feed, which may be behind the broker (docs/design/controller.md, "Metadata feed").
+ * to another voter's feed, which may be behind the metadata that the broker has applied (docs/design/controller.md,
+ * "Metadata feed").
  */
 final class LostFeed implements Fault {
     static final String KIND = "feed-lost";

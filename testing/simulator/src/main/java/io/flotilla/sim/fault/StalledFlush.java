@@ -10,14 +10,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Isolates a leader and stalls the flush of its unreplicated appends until it has truncated them as a follower. That
- * flush must not count for the records that replace them (R11).
+ * Isolates a leader and stalls the flush of its unreplicated appends until it has truncated them as a follower. When
+ * that flush completes, it must not mark the records that replace them as durable (R11).
  */
 final class StalledFlush implements Fault {
     private static final String KIND = "flush-stalled";
     private static final long POLL_NANOS = 10 * World.MS;
     private static final long TIMEOUT_NANOS = 9 * World.SECOND;
-    /** Lets the flush complete between the truncation and the next append. */
+    /** Added network latency, so that the flush completes between the truncation and the next append. */
     private static final long LATENCY_NANOS = 100 * World.MS;
 
     @Override

@@ -38,7 +38,7 @@ public final class Swarm {
             new ChangedMinIsr());
 
     /**
-     * A fault kind with its own random generator, so that adding one does not change the runs that lack it.
+     * A fault kind that is scheduled by its own random generator, so adding one does not change the seeds without it.
      *
      * @param stream the name of that generator
      * @param runsOneIn one in this many runs has the fault
@@ -84,7 +84,6 @@ public final class Swarm {
         this.pauseMsMax = 500L << random.nextInt(5);
     }
 
-    /** The names of all fault kinds. */
     public static List<String> kinds() {
         return Stream.concat(ALL.stream(), INDEPENDENT.stream().map(Independent::fault))
                 .map(Fault::kind)

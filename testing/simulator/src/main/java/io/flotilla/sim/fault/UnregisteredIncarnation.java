@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * A follower loses committed records in a power loss. Its next incarnation reaches no controller and shuts down
- * cleanly. The one after that must not claim a clean shutdown of the first (R6, KIP-966).
+ * A follower loses committed records in a power loss. Its next incarnation never registers, and shuts down cleanly. The
+ * third must not tell the controller that the first one shut down cleanly (R6, KIP-966).
  */
 final class UnregisteredIncarnation implements Fault {
     static final String KIND = "run-unheard";
@@ -36,7 +36,7 @@ final class UnregisteredIncarnation implements Fault {
         return false; // counted when the unregistered incarnation has stopped
     }
 
-    /** The follower is not the active controller, which must see only its last incarnation. */
+    /** The follower must not be the active controller, which would see the incarnation that must not register. */
     private static List<Roles> candidates(FaultContext context) {
         int controller = context.env().metadata().log().leader();
         List<Roles> candidates = new ArrayList<>();
@@ -90,7 +90,7 @@ final class UnregisteredIncarnation implements Fault {
             world.at(context.between(100, 500), () -> await(this::lacksCommitted, this::losePower));
         }
 
-        /** Makes a replica that leaves the ISR enter the ELR, where it stays electable. */
+        /** Raises min.insync.replicas to the replication factor, so a replica that leaves the ISR enters the ELR. */
         private void raiseMinIsr() {
             String topic = roles.topic().name();
             int replicas = roles.topic().partitions().get(0).replicationFactor();

@@ -3,8 +3,8 @@ package io.flotilla.sim.fault;
 import io.flotilla.sim.node.Node;
 
 /**
- * One node's wall clock is a year ahead for a while, far beyond the retention of records. In half of the cases the node
- * also restarts, so that only its peers can reveal the error.
+ * One node's wall clock is a year ahead for a while, far more than the log retention time. In half of the cases the
+ * node also restarts, so that it sees no jump and can detect the skew only by comparing with its peers.
  */
 final class WrongClock implements Fault {
     private static final long YEAR_MS = 365 * 86_400_000L;

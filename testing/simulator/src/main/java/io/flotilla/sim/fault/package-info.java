@@ -1,4 +1,4 @@
-/** The faults that a run can inject, and the budget of data loss that they stay within. */
+/** The faults that a run can inject, and the tracking of the data loss that they cause. */
 @NullMarked
 package io.flotilla.sim.fault;
 

@@ -13,7 +13,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A run's stub clients outside consumer groups: a publisher with a token, one without, and a reader. */
+/** A run's StreamService clients outside groups: a publisher with a producer token, one without, and a reader. */
 public final class GatewayClients {
     private static final int FIRST_HOST = 400;
 

@@ -38,14 +38,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes numbered records to one topic. With a token it resends from the first failed request on another call;
- * without one it never resends.
+ * Publishes numbered records to one topic through the gateway. With a producer token, it resends the first failed
+ * request and all later ones on a new call; without one it never resends.
  */
 final class Publisher {
     private static final int IN_FLIGHT_MAX = 24;
     private static final int KEYS = 20;
 
-    /** At this request sequence, the producer epoch of the batches changes. */
+    /** The first request sequence that the gateway maps to the next producer epoch. */
     private static final int EPOCH_SEQUENCES = 1 << 17;
 
     private final ClientContext context;
@@ -75,7 +75,7 @@ final class Publisher {
     private long acknowledged;
     private long duplicates;
 
-    /** @param intact the partitions whose acknowledgements can be checked */
+    /** @param intact maps a partition number to its id; empty if its acknowledgements cannot be checked */
     private record Request(PublishRequest message, long firstValue, IntFunction<Optional<PartitionId>> intact) {}
 
     Publisher(ClientContext context, StableTopics topics, PublishedOnce history, int host, boolean usesToken) {
@@ -136,7 +136,7 @@ final class Publisher {
         if (TopicPlan.isCompacted(topic)) {
             record.setKey(ByteString.copyFrom(Ints.toByteArray(random.nextInt(KEYS))));
         } else if (random.nextBoolean()) {
-            // The checks let compaction remove records with four-byte keys only.
+            // Shorter than four bytes: the checks assume that records with four-byte keys may be compacted away.
             record.setKey(ByteString.copyFromUtf8(Integer.toString(random.nextInt(KEYS))));
         }
         return random.nextInt(3) == 0 ? record.setPartition(random.nextInt(partitions)) : record;
@@ -250,8 +250,8 @@ final class Publisher {
     }
 
     /**
-     * A resend by this client or by the gateway may be rejected only if the topic was recreated or lost records. It may
-     * be unverifiable if records were deleted or compacted.
+     * Throws on a permanent error, unless the topic was recreated or may have lost records. An unknown outcome is also
+     * allowed after records were deleted or compacted, because the leader may then be unable to deduplicate a resend.
      */
     private void checkRejection(Request request, IntStream suspects, Error error) {
         boolean notApplied = error.getOutcome() == Outcome.OUTCOME_NOT_APPLIED;
@@ -314,7 +314,7 @@ final class Publisher {
         return unsent.size() + inFlight.size();
     }
 
-    /** Stops the load once every available partition has acknowledged another record. */
+    /** Stops the random load, and keeps sending until every available partition has acknowledged another record. */
     void finish(List<PartitionName> available) {
         finishing = true;
         awaited.addAll(GatewayClients.partitionsOf(topic, available));

@@ -35,7 +35,7 @@ final class StreamReader {
     private final String topic;
     private final Map<Integer, Long> nextOffsets = new TreeMap<>();
 
-    /** Partitions that the call no longer reads from "earliest", so it must not skip deleted records. */
+    /** Partitions in which the call has a position. In the others it starts at "earliest", after deleted records. */
     private final Set<Integer> positioned = new TreeSet<>();
 
     private IntFunction<Optional<PartitionId>> intact;
@@ -125,7 +125,7 @@ final class StreamReader {
         finishing = true;
     }
 
-    /** Describes a partition that is not read to its end. One unreadable partition can block the whole call. */
+    /** Describes a partition that is not read to its end. Empty if any is unreadable, which can block the call. */
     Optional<String> unfinished(List<PartitionName> readable, ToLongFunction<PartitionName> end) {
         List<Integer> partitions = GatewayClients.partitionsOf(topic, context.names());
         if (!GatewayClients.partitionsOf(topic, readable).equals(partitions)) {

@@ -24,8 +24,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a classic group; those on even hosts are static. As a leader it gives each member a description of the
- * whole generation. It sometimes commits with an earlier generation, as a slow worker thread would.
+ * A member of a classic group; static if its host id is even. As the group leader, it gives every member the same
+ * assignment: the number of a {@link GenerationsFence.Plan}. It sometimes commits with an earlier generation, as a slow
+ * worker thread would.
  */
 final class ClassicConsumer extends KafkaMember {
     private final GenerationsFence fence;
@@ -42,7 +43,7 @@ final class ClassicConsumer extends KafkaMember {
         this.instanceId = Optional.of("instance-" + id.host()).filter(name -> id.host() % 2 == 0);
     }
 
-    /** The assignment that it works on, if any. */
+    /** Its current assignment, if any. */
     Optional<GenerationsFence.Plan> plan() {
         return Optional.ofNullable(plan);
     }

@@ -2,7 +2,7 @@ package io.flotilla.sim.group;
 
 /**
  * A member's commit is accepted only while it is in the group and no other member owns the partition. The coordinator
- * itself writes only a first offset of 0, or an unchanged offset of a group without members.
+ * itself may only initialize an offset to 0, or rewrite an unchanged offset of an empty group.
  */
 final class CommitsByOwners implements GroupPredicate {
     @Override

@@ -10,15 +10,15 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The gateway commits only acknowledged records, releases a partition only after committing its deliveries, confirms
- * only what is committed, and does not deliver that again.
+ * Checks Consume calls. The gateway commits only records that the client has acknowledged, and gives up a partition
+ * only after committing all that it delivered. It confirms only committed offsets, and redelivers nothing below them.
  */
 final class ConsumeAcks implements GroupPredicate {
     private final Predicate<PartitionId> checked;
     private final ToLongFunction<PartitionId> logStart;
     private final Map<String, ConsumeStream> streams = new TreeMap<>();
 
-    /** @param checked the partitions that have lost no records and whose deliveries are all reported */
+    /** @param checked the partitions to check: those that have lost no records and were never recreated */
     ConsumeAcks(Predicate<PartitionId> checked, ToLongFunction<PartitionId> logStart) {
         this.checked = checked;
         this.logStart = logStart;
@@ -28,7 +28,7 @@ final class ConsumeAcks implements GroupPredicate {
         streams.put(stream.clientId, stream);
     }
 
-    /** The call that a member serves; empty for a Java consumer. */
+    /** The Consume call for which the gateway runs this member; empty for a Java consumer. */
     Optional<ConsumeStream> streamOf(GroupRecord.Member member) {
         return Optional.ofNullable(streams.get(member.clientId()));
     }
@@ -100,7 +100,7 @@ final class ConsumeAcks implements GroupPredicate {
                 committed);
     }
 
-    /** When a commit during the call first passed the offset. */
+    /** The time of the first commit above the offset during the call; the start of the call if there is none. */
     private static long passedNanos(GroupHistory history, ConsumeStream stream, PartitionId partition, long offset) {
         return history.commits(partition).stream()
                 .filter(commit -> commit.sinceNanos() >= stream.openedNanos && commit.offset() > offset)

@@ -4,7 +4,7 @@ import io.flotilla.model.id.PartitionId;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The client's history of one Consume call. Offsets are exclusive ends. */
+/** The progress of one Consume call, as its client sees it. Each offset is that of the last record plus one. */
 final class ConsumeStream {
     final String group;
 

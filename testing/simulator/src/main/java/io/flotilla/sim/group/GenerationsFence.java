@@ -13,7 +13,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * A classic group's generations fence each other: once any member has a newer assignment, the coordinator neither hands
- * out an older one nor accepts commits under it. No member gets two assignments in one generation. One thread.
+ * out an older one nor accepts commits under it. No member gets two assignments in one generation. Not thread-safe.
  */
 final class GenerationsFence {
     private final BooleanSupplier checked;
@@ -22,7 +22,7 @@ final class GenerationsFence {
     /** When each plan first reached a member, which proves that it was committed by then. */
     private final Map<Integer, Long> receivedNanos = new TreeMap<>();
 
-    /** An assignment that a leader made. */
+    /** The assignment that a group leader computed for one generation. */
     record Plan(int number, int generation, List<String> members, long madeNanos) {}
 
     /** @param checked whether the group's offsets partition has lost no data */
@@ -57,7 +57,10 @@ final class GenerationsFence {
         return plan;
     }
 
-    /** A plan that was made after another had been received is later in the log. */
+    /**
+     * Throws if a request under {@code plan} succeeded although a member had received a newer plan before it was sent.
+     * A plan is known to be newer if it was computed after {@code plan} had reached a member.
+     */
     void requireCurrent(String request, Plan plan, long sentNanos) {
         long committedNanos = receivedNanos.getOrDefault(plan.number(), Long.MAX_VALUE);
         receivedNanos.forEach((number, nanos) -> check(
@@ -65,7 +68,7 @@ final class GenerationsFence {
                 request + " under " + plan + " succeeded, although a member already had plan " + number));
     }
 
-    /** Assignments that reached members. */
+    /** The number of assignments that have reached a member. */
     int generations() {
         return receivedNanos.size();
     }

@@ -92,7 +92,7 @@ public final class GroupChecker implements RunObserver {
             take(log.get(i), due);
             taken = log.get(i).nextOffset();
         }
-        next.put(partition, taken); // a corrupt batch hides later ones until the leader changes
+        next.put(partition, taken); // below "to" if the leader's log has a corrupt batch
         ends.merge(partition, to, Math::max);
     }
 
@@ -108,7 +108,7 @@ public final class GroupChecker implements RunObserver {
         }
     }
 
-    /** The gateway's commits name no author, so they are attributed to the stub member that owns the partition. */
+    /** The gateway's commits name no member, so they are attributed to the Consume call that owns the partition. */
     private GroupRecord withAuthor(GroupRecord record) {
         if (record instanceof GroupRecord.Offset commit
                 && !commit.removed()
@@ -160,7 +160,7 @@ public final class GroupChecker implements RunObserver {
         return !lossy.contains(partition);
     }
 
-    /** The group's offsets partition, by Kafka's rule; empty until the topic exists. */
+    /** The group's offsets partition, by the hash of its name as in Kafka; empty until the topic exists. */
     Optional<PartitionId> offsetsPartitionOf(String group) {
         return image().topics()
                 .named(InternalTopics.CONSUMER_OFFSETS)
@@ -225,7 +225,7 @@ public final class GroupChecker implements RunObserver {
         runChecks(group, (predicate, steady) -> predicate.acknowledged(history(group), partition, commit, steady));
     }
 
-    /** @param offset {@link GroupHistory#NONE} for none */
+    /** @param offset {@link GroupHistory#NONE} if the group has no committed offset */
     void fetched(String group, PartitionId partition, long offset, long requestedNanos) {
         GroupHistory.Commit fetched = new GroupHistory.Commit(offset, "", requestedNanos);
         runChecks(group, (predicate, steady) -> predicate.fetched(history(group), partition, fetched, steady));
@@ -243,7 +243,7 @@ public final class GroupChecker implements RunObserver {
         consumeAcks.opened(stream);
     }
 
-    /** The partition of a stub member's record, unless its topic was recreated or it may have lost records. */
+    /** Resolves a partition name; empty if its topic was recreated or it may have lost records. */
     Optional<PartitionId> checked(PartitionName name) {
         return stableTopics.id(name).filter(this::isIntact);
     }
@@ -271,7 +271,7 @@ public final class GroupChecker implements RunObserver {
 
     // ---- the end -------------------------------------------------------------------------------------------------
 
-    /** Runs the final checks, except for groups whose committed records a corrupt batch hides. */
+    /** Runs the final checks on the groups whose history is current; a corrupt batch, for example, keeps it behind. */
     public void healed() {
         pages.keySet().forEach(group -> runChecksIfSteady(group, GroupPredicate::healed));
     }
@@ -293,7 +293,7 @@ public final class GroupChecker implements RunObserver {
         return acknowledged;
     }
 
-    /** Records whose commit was confirmed to a stub member. */
+    /** The number of records whose commit the gateway has confirmed to a Consume call. */
     public long confirmedRecords() {
         return confirmed;
     }

@@ -19,7 +19,7 @@ final class GroupHistory {
     private int epoch;
 
     /**
-     * A partition's committed offset from a point in time.
+     * A partition's committed offset, in effect from {@code sinceNanos} until the next commit.
      *
      * @param offset {@link #NONE} after a tombstone
      * @param author the committing member, or empty

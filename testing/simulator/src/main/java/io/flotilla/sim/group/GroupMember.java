@@ -36,8 +36,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * One process of a native group member, built on the client's real group core and fetcher. It reads its assigned
- * partitions, commits periodically and before each revocation, and reports everything to the checker.
+ * One process of a group member that uses Flotilla's own protocol, built on the client's real group core and fetcher.
+ * It reads its assigned partitions, commits periodically and before each revocation, and reports everything to the
+ * checker.
  */
 final class GroupMember implements Member {
     private static final int COMMIT_MS_MAX = 1_500;
@@ -127,8 +128,8 @@ final class GroupMember implements Member {
     // ---- assignment -------------------------------------------------------------------------------------------------
 
     /**
-     * The core publishes a snapshot at once, but the application may apply it later. A member that lost its session
-     * counts as removed, so its ownership ends immediately.
+     * Keeps the snapshot until the application applies it, which a stall can delay. If the member has lost its session,
+     * the checker is told at once that it no longer owns its partitions.
      */
     private void onSnapshot(GroupSnapshot snapshot) {
         if (snapshot.incarnation() != published.incarnation()) {
@@ -267,7 +268,7 @@ final class GroupMember implements Member {
             if (BatchCheck.storedRegion(region.batches().duplicate()) == null) {
                 read(region, owned);
             } else {
-                refetch(partition, owned); // a corrupt disk; drop the response
+                refetch(partition, owned); // read from a corrupt disk; drop the response
             }
         } else if (event instanceof FetchEvent.Positioned positioned) {
             owned.position = positioned.offset();

@@ -21,7 +21,7 @@ interface GroupPredicate {
      * A member starts to read a partition.
      *
      * @param others the members that still consider themselves its owner
-     * @param steady whether the history includes everything that a coordinator may have exposed
+     * @param steady whether the history is up to date; it may lag for a few seconds after a coordinator change
      */
     default void begins(
             GroupHistory history, String member, PartitionId partition, Set<String> others, boolean steady) {}
@@ -29,7 +29,7 @@ interface GroupPredicate {
     /**
      * A member's offset commit was acknowledged.
      *
-     * @param steady whether the history includes everything that a coordinator may have exposed
+     * @param steady whether the history is up to date; it may lag for a few seconds after a coordinator change
      */
     default void acknowledged(
             GroupHistory history, PartitionId partition, GroupHistory.Commit commit, boolean steady) {}
@@ -38,17 +38,17 @@ interface GroupPredicate {
      * An offset fetch returned.
      *
      * @param fetched the offset, with the time of the request
-     * @param steady whether the history includes everything that a coordinator may have exposed
+     * @param steady whether the history is up to date; it may lag for a few seconds after a coordinator change
      */
     default void fetched(GroupHistory history, PartitionId partition, GroupHistory.Commit fetched, boolean steady) {}
 
     /** A member read the record at the offset. */
     default void read(GroupHistory history, PartitionId partition, long offset, long logStart) {}
 
-    /** A Consume call received a record, and the history is current. */
+    /** A Consume call received a record. Called only while the history is up to date. */
     default void delivered(GroupHistory history, ConsumeStream stream, PartitionId partition, long offset) {}
 
-    /** A Consume call's confirmed offset advanced, and the history is current. */
+    /** The gateway confirmed a commit to a Consume call. Called only while the history is up to date. */
     default void confirmed(GroupHistory history, ConsumeStream stream, PartitionId partition) {}
 
     /** Runs after the faults are healed and the load has stopped. */

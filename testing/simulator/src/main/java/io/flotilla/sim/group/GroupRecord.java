@@ -42,7 +42,7 @@ sealed interface GroupRecord {
     record Offset(String group, PartitionId partition, boolean removed, long offset, String author, boolean late)
             implements GroupRecord {}
 
-    /** Decodes a record; empty for target assignments and classic groups, which grant no ownership here. */
+    /** Decodes a record; empty for target assignments and classic group metadata, which the checks do not use. */
     static Optional<GroupRecord> of(RecordReader record) {
         byte[] key = record.keyBytes();
         byte[] value = record.valueBytes();

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  * healed.
  */
 public final class Groups {
-    /** The groups of Kafka's two protocols, whose members read no records. */
+    /** The names of the groups that use Kafka's classic and KIP-848 protocols. Their members read no records. */
     static final String CLASSIC = "classic";
 
     private static final String POLLING = "polling";
@@ -30,9 +30,9 @@ public final class Groups {
     private static final int HOST = 200;
     private static final int MONITOR_HOST = 300;
     private static final int LIFE_MS_MAX = 30_000;
-    /** In one of this many runs, a monitoring client polls the groups' offsets. */
+    /** One in this many runs has a monitoring client that polls the groups' offsets. */
     private static final int MONITORED_ONE_IN = 2;
-    /** In one of this many runs, members are also restarted gracefully at short intervals. */
+    /** One in this many runs also restarts members gracefully at short intervals. */
     private static final int RESTARTED_ONE_IN = 3;
 
     private static final int RESTART_MS_MAX = 6_000;
@@ -109,7 +109,7 @@ public final class Groups {
     }
 
     /**
-     * One machine always runs a KIP-848 member, which starts late so that it finds a classic group. The others start as
+     * One host always runs a KIP-848 member, which starts late so that it finds a classic group. The others start as
      * classic members, and change protocol at each restart.
      */
     private Member migrating(MemberId id) {
@@ -124,7 +124,7 @@ public final class Groups {
         return member;
     }
 
-    /** Assignments that reached members of the classic group. */
+    /** The number of assignments that have reached a member of the classic group. */
     public int classicGenerations() {
         return fence.generations();
     }
@@ -197,7 +197,7 @@ public final class Groups {
         }
     }
 
-    /** Stops injecting member faults; those in progress run out. */
+    /** Stops injecting member faults; those in progress end as scheduled. */
     public void heal() {
         faultsEnabled = false;
     }
@@ -211,7 +211,7 @@ public final class Groups {
 
     /**
      * Describes a group that has not converged. In each group, every partition must have one owner, the members'
-     * partition counts must differ by at most one, and all records must be committed.
+     * partition counts must differ by at most one, and the committed offsets must have reached the end.
      *
      * @param expected the partitions that must be available
      * @param end the end offset of each partition

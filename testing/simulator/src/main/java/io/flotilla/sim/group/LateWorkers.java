@@ -31,7 +31,6 @@ final class LateWorkers {
         this.exist = process.world().random("late workers").nextInt(RUNS_ONE_IN) == 0;
     }
 
-    /** Called when the partition is revoked. */
     void onRevoked(GroupPartition partition, @Nullable OwnedPartition holding) {
         if (exist && holding != null && holding.position > 0) {
             Committed done = new Committed(holding.position, OptionalInt.empty(), memberId + GroupRecord.LATE);

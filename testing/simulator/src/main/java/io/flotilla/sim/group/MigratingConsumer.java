@@ -27,8 +27,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A classic consumer in the group of the KIP-848 members; those on even hosts are cooperative. It names partitions by
- * topic name, so its ownership is judged only for topics that are never recreated.
+ * A classic consumer in the group of the KIP-848 members; it rebalances cooperatively if its host id is even. The
+ * classic protocol has no topic ids, so its ownership is checked only for topics that have not been recreated.
  */
 final class MigratingConsumer extends KafkaMember {
     private static final String PROTOCOL = "round-robin";
@@ -84,7 +84,7 @@ final class MigratingConsumer extends KafkaMember {
         client.call(api -> api.kafka().join(id.group(), join, CALLER), this::onJoined, this::onError);
     }
 
-    /** Version 1, without user data. Owned partitions are encoded as an assignment's are. */
+    /** Encodes a version 1 subscription without user data. Owned partitions have the encoding of an assignment. */
     private ByteString subscription() {
         List<String> topics =
                 context.names().stream().map(PartitionName::topic).distinct().toList();
@@ -106,7 +106,7 @@ final class MigratingConsumer extends KafkaMember {
         stepWithin(100);
     }
 
-    /** Only a leader is told the members. It leaves a partition unassigned while another member owns it. */
+    /** Assigns round-robin, skipping partitions that another member still owns. Empty unless this member leads. */
     private Map<String, ByteString> assign(Generation led) {
         Map<String, ByteString> assignments = new TreeMap<>();
         List<ClassicMember> members = led.members();

@@ -19,8 +19,8 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * Polls a group's committed offsets without joining it, as monitoring does. It therefore keeps querying a coordinator
- * that has been isolated. It reports each response to the checker.
+ * Polls a group's committed offsets without joining it, as monitoring does. Unlike a member, it keeps querying an
+ * isolated coordinator. It reports each response to the checker.
  */
 final class OffsetMonitor {
     private static final int PAUSE_MS_MAX = 400;
@@ -34,7 +34,7 @@ final class OffsetMonitor {
     private final ClientWiring client;
     private final GroupCore core;
 
-    /** In some runs it also renews the offsets, as a consumer with manually assigned partitions does. */
+    /** Whether its fetches also keep the offsets from expiring, as those of a manually assigned consumer do. */
     private final boolean renews;
 
     /** @param host its own network host id */

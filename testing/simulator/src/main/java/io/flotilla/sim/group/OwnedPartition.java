@@ -10,7 +10,6 @@ final class OwnedPartition {
     long position = GroupHistory.NONE;
 
     long committed = GroupHistory.NONE;
-    /** Whether the partition is being revoked. */
     boolean revoking;
 
     OwnedPartition(PartitionId id) {

@@ -56,7 +56,6 @@ final class RepeatingProxy implements GroupTransport {
         }
     }
 
-    /** Ignores the response to a resent commit. */
     private static final class IgnoredResponse implements ResponseListener<CommitErrors> {
         @Override
         public void onResponse(CommitErrors response) {}

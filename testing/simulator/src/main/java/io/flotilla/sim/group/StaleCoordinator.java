@@ -16,8 +16,8 @@ import java.util.function.LongConsumer;
  * Isolates a coordinator with its only member until a second member has taken over the partitions and committed at the
  * new coordinator. The old one must then serve neither an offset fetch nor a rejoin from its stale state (R15, R18).
  *
- * <p>One pending append blocks all of a coordinator's responses, which hides a stale one. So this runs before the
- * random faults, in seeds without other groups.
+ * <p>A coordinator with an uncommitted append sends no responses, which would hide a stale one. So this runs before the
+ * random faults, and only in seeds without other groups.
  */
 public final class StaleCoordinator {
     private static final String GROUP = "stale";

@@ -26,8 +26,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group member that uses StreamService.Consume. It acknowledges late, by delivery or by record, and subscribes again
- * on any broker when its call fails.
+ * A group member that uses StreamService.Consume. It acknowledges whole deliveries or single records after a delay, and
+ * subscribes again on a random broker when its call fails.
  */
 final class StubMember implements Member {
     private static final int ACK_TIMEOUT_MS = 5_000;

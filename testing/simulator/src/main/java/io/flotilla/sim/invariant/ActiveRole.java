@@ -17,8 +17,8 @@ record ActiveRole(IncarnationId incarnation, int leaderEpoch, boolean leads) {
     }
 
     /**
-     * Whether the replica is running, in any role, on an uncorrupted log. It also compares with the files, because a
-     * flipped bit that recovery did not read is visible only there.
+     * Whether the replica is running, in any role, on an uncorrupted log. Also compares the log end with the files,
+     * because the log does not know of a flipped bit that it has not read.
      */
     static boolean hasHealthyLog(ReplicaView replica) {
         boolean works = replica.status()

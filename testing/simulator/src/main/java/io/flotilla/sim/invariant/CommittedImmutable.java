@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /**
  * A replica's log below its high watermark equals the committed history, and is never truncated, unless faults have
- * exceeded the topic's durability.
+ * exceeded the topic's durability guarantee.
  */
 public final class CommittedImmutable implements Predicate, RunObserver {
     private final ClusterView cluster;
@@ -33,7 +33,7 @@ public final class CommittedImmutable implements Predicate, RunObserver {
                 watermark);
     }
 
-    /** Catches a high watermark that rose and was truncated within one event, which no later check could see. */
+    /** Catches a truncation below a high watermark that rose in the same event, which later checks would miss. */
     @Override
     public void droppedCommitted(NodeView node, PartitionId partition, long from, long watermark) {
         check(

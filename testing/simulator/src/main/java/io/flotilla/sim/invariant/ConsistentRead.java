@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /**
  * Every read of an offset returns the same record, which is the committed one and lies below the serving broker's high
- * watermark. A consumer never gets OFFSET_OUT_OF_RANGE right after the records that it was served.
+ * watermark. A consumer never gets OFFSET_OUT_OF_RANGE for the offset after its last record, unless that was deleted.
  */
 public final class ConsistentRead implements Predicate, RunObserver {
     private final ClusterView cluster;

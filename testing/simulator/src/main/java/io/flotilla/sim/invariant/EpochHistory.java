@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A log's leader epoch history matches its batches and increases strictly, and no batch has a later epoch than its
- * replica.
+ * A log's leader epoch history matches its batches and increases strictly, and no batch has an epoch above the
+ * replica's current leader epoch.
  */
 public final class EpochHistory implements Predicate {
     private final Map<ReplicaId, Walk> walks = new TreeMap<>();

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The highest offset that each follower can validly have reported in each leader epoch: the end of its log at the
- * topic's durability while it followed in that epoch. Derived from the replicas, independently of the leader's state.
+ * The highest offset that each follower can validly have reported in each leader epoch: the highest log end that it had
+ * in that epoch, or durable end on {@code synced} topics. Derived from the followers, not from the leader's state.
  */
 final class FollowerReports {
     /** The replica never followed in that epoch. */
@@ -47,7 +47,8 @@ final class FollowerReports {
     }
 
     /**
-     * A follower may report a higher offset and then stop within one event: on a disk failure, corruption or deletion.
+     * Whether the replica followed in this epoch and has stopped, after a disk failure, corruption or deletion. It may
+     * have reported a higher offset in the same event.
      */
     private boolean stoppedInThisEpoch(ReplicaView replica, PartitionStatus status) {
         boolean corruptResponses =
@@ -121,7 +122,7 @@ final class FollowerReports {
         return report == null ? NONE : report.offsetOfAnyIncarnation();
     }
 
-    /** As {@link #offset}, for one incarnation. */
+    /** The highest offset that this incarnation reported in the epoch, or {@link #NONE}. */
     long offset(PartitionId partition, int node, int leaderEpoch, IncarnationId run) {
         Report report = reports.get(new Following(partition, node, leaderEpoch));
         return report == null || !report.run().equals(run) ? NONE : report.offsetOfIncarnation();

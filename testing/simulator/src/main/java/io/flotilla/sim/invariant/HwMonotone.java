@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Within a leader epoch, a replica's high watermark never decreases, unless faults have exceeded the topic's
- * durability, the replica's own data was destroyed, or it was reassigned away and back with a new log.
+ * Within a leader epoch, a replica's high watermark never decreases, unless faults have exceeded the topic's durability
+ * guarantee, the replica's own data was destroyed, or it was reassigned away and back with a new log.
  */
 public final class HwMonotone implements Predicate {
-    /** @param assignment revision of the replica's assignment to which the log belongs */
+    /** @param assignment the metadata revision of the replica assignment for which this log was created */
     private record Seen(ActiveRole role, long highWatermark, long assignment) {}
 
     private final Map<ReplicaId, Seen> replicas = new TreeMap<>();
@@ -47,7 +47,8 @@ public final class HwMonotone implements Predicate {
     private void verify(ReplicaView replica, Seen now, ClusterView cluster) {
         Seen before = replicas.put(ReplicaId.of(replica), now);
         boolean sameRole = before != null && before.role().equals(now.role());
-        if (sameRole && before.highWatermark() <= now.highWatermark()) { // even if the log is about to be deleted
+        if (sameRole && before.highWatermark() <= now.highWatermark()) {
+            // The old log may still be open after a new assignment, so keep its revision unless the log looks new.
             long assignment = now.highWatermark() == 0 ? now.assignment() : before.assignment();
             replicas.put(ReplicaId.of(replica), new Seen(now.role(), now.highWatermark(), assignment));
             return;

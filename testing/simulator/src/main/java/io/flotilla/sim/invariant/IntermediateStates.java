@@ -25,7 +25,7 @@ final class IntermediateStates {
      * The leader's state before or after the event.
      *
      * @param known the partition state that the leader uses
-     * @param revision that its node has applied; the leader may still lag behind it
+     * @param revision the metadata revision that its node has applied; {@code known} may be older
      */
     record End(CommittedPartition known, long revision) {}
 

@@ -19,7 +19,7 @@ import java.util.function.BiFunction;
 public final class Liveness implements Predicate {
     private final TreeSet<Integer> core;
 
-    /** @param core the healed nodes; the others may never recover */
+    /** @param core the nodes whose faults were healed; the others may stay down */
     public Liveness(List<Integer> core) {
         this.core = new TreeSet<>(core);
     }
@@ -29,7 +29,7 @@ public final class Liveness implements Predicate {
         return brokersAndReplicas(cluster).or(() -> firstOf(cluster, this::ends));
     }
 
-    /** The partitions that must be available: enough replicas are healed, and an electable one has survived. */
+    /** The partitions that must be available: enough replicas are on healed nodes, and one is electable. */
     public List<PartitionId> expected(ClusterView cluster) {
         return cluster.partitions().stream()
                 .filter(partition -> !wanted(cluster, partition).isEmpty())
@@ -78,7 +78,7 @@ public final class Liveness implements Predicate {
                 : List.of();
     }
 
-    /** With min.insync.replicas=1, every ISR and ELR member may be a node that was not healed. */
+    /** Whether all ISR and ELR members are on unhealed nodes, which is allowed only with min.insync.replicas=1. */
     private boolean needsUnhealedNode(ClusterView cluster, PartitionId partition, PartitionState state) {
         return !cluster.losses().survivesOne(partition)
                 && !core.contains(state.leader())

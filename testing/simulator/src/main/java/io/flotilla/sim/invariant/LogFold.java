@@ -36,7 +36,6 @@ abstract class LogFold {
         return logStart > 0;
     }
 
-    /** Discards the computed state. */
     abstract void reset();
 
     abstract void add(StoredBatch batch);

@@ -94,7 +94,7 @@ public final class LogMatching implements Predicate {
         return (sameRange && left.hash() == right.hash()) || agreeWhereBothHold(left, right);
     }
 
-    /** Compaction may have removed a record from only one log; other invariants check which records it may remove. */
+    /** Compares only the offsets that both batches hold, because compaction may have run on only one of the logs. */
     private static boolean agreeWhereBothHold(StoredBatch left, StoredBatch right) {
         long from = Math.max(left.baseOffset(), right.baseOffset());
         long to = Math.min(left.nextOffset(), right.nextOffset());

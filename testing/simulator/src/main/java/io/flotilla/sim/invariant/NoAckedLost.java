@@ -13,9 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Every record acknowledged with acks=all is at its acknowledged offset on the leader, and finally on the whole ISR.
- */
+/** Every record acknowledged with acks=all is at its offset on the leader and, at the end, on every ISR member. */
 public final class NoAckedLost implements Predicate, RunObserver {
     /** How many acknowledged records have been verified in a log that has only grown since. */
     private record Progress(Object lineage, PartitionHistory history, int acked) {}

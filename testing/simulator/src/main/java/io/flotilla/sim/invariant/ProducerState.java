@@ -17,14 +17,14 @@ import java.util.TreeSet;
 
 /**
  * Each producer's batches have consecutive sequences, and the log detects a retry of any of the last five as a
- * duplicate. The gateway's sequences are sparse and need only increase.
+ * duplicate. The gateway's sequences may have gaps, but must increase.
  */
 public final class ProducerState implements Predicate {
     private static final int REMEMBERED = 5;
 
     private final Map<ReplicaId, Walk> walks = new TreeMap<>();
 
-    /** Producers with consecutive sequences. Only the values of a batch show which kind of client wrote it. */
+    /** The ids of Java producers, whose sequences have no gaps. Only record values tell them from the gateway's. */
     private final Set<Long> javaProducers = new TreeSet<>();
 
     @Override

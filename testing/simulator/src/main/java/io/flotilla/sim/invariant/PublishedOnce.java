@@ -11,11 +11,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record sent to the gateway is committed at most once, in the order of its stream or token, and never if all its
- * attempts were NOT_APPLIED.
+ * A record sent to the gateway is committed at most once, in the order in which it was sent on its stream or with its
+ * producer token, and never if all its attempts were NOT_APPLIED.
  */
 public final class PublishedOnce implements Predicate {
-    /** Publishers use values from here on, and Java producers lower ones. */
+    /** Gateway publishers use record values of at least this; Java producers use lower ones. */
     public static final long FIRST_VALUE = 1_000_000_000_000L;
 
     private final Map<Long, Published> byValue = new HashMap<>();

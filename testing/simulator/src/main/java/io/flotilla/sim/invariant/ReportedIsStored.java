@@ -40,7 +40,7 @@ public final class ReportedIsStored implements Predicate, RunObserver {
         }
     }
 
-    /** A log that was emptied has nothing on disk below its start. */
+    /** Offsets below the log start count as durable, because a log that was reset has no files for them. */
     private void verify(ReplicaView replica, long offset, String what) {
         if (cluster.losses().isDestroyed(replica.node().id(), replica.partition())
                 || !cluster.losses().mustKeep(replica.partition())) {

@@ -30,7 +30,7 @@ public final class Links {
     /** Links on which a firewall refuses new connections. */
     private final TreeSet<Link> refusals = new TreeSet<>();
 
-    /** From the host that connects to the host that listens. */
+    /** The (client, server) pairs for whose connections a firewall drops all packets. */
     private final TreeSet<Link> dropped = new TreeSet<>();
 
     /** @param random used only by the network */
@@ -59,7 +59,6 @@ public final class Links {
         cuts.computeIfPresent(new Link(from, to), (way, count) -> count > 1 ? count - 1 : null);
     }
 
-    /** Whether the host is powered off. */
     public boolean isPoweredOff(int host) {
         return poweredOff.contains(host);
     }
@@ -90,7 +89,7 @@ public final class Links {
         }
     }
 
-    /** Drops the packets of connections opened by {@code client}, as a firewall does. The server's own still work. */
+    /** Drops the packets of connections from client to server, as a firewall does. Reverse connections still work. */
     public void drop(int client, int server, boolean drop) {
         if (drop) {
             dropped.add(new Link(client, server));

@@ -79,7 +79,7 @@ final class ControllerWiring {
         member[0] = voter;
         commands.attach(voter);
         process.every(TICK_NANOS, () -> {
-            if (voter.isLeader()) { // a follower's tick would be a no-op event every 20 ms
+            if (voter.isLeader()) { // on a follower, a tick would only add a no-op event every 20 ms
                 active.tick();
             }
         });

@@ -156,7 +156,7 @@ final class DiskLogs {
         return candidates.isEmpty() ? "" : candidates.get(random.nextInt(candidates.size()));
     }
 
-    /** Durable bytes at the end of the log that its segments do not store yet. */
+    /** The number of bytes at the end of the log that are durable only in the commit journal. */
     int bytesOnlyInJournal(String folder) {
         SimulatedView view = disk.stored();
         return segments(view, folder, true).stream()
@@ -203,7 +203,7 @@ final class DiskLogs {
         return patched;
     }
 
-    /** The journal's copy must not hide a corrupt segment, since it is dropped without being compared. */
+    /** Keeps a flipped bit visible over the journal's intact copy, which the broker may trim without using it. */
     void onBitFlip(String path, int position) {
         bitFlips.computeIfAbsent(path, unused -> new ArrayList<>()).add(position);
     }

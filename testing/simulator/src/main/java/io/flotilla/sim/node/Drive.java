@@ -76,7 +76,7 @@ public final class Drive {
         return Collections.unmodifiableSet(corrupted);
     }
 
-    /** Wraps the flusher's thread so that {@link #stallFlushes} applies to it. */
+    /** Wraps a thread that fsyncs this disk, so that {@link #stallFlushes} applies to it. */
     Executor flushExecutor(Executor thread) {
         return task -> {
             if (stalled) {
@@ -91,7 +91,7 @@ public final class Drive {
         return stalled;
     }
 
-    /** Holds back the flusher's new tasks, or releases them in order. */
+    /** Holds back new flushes of this disk, or releases them in order. */
     public void stallFlushes(boolean stall) {
         stalled = stall;
         if (!stall) {
@@ -121,7 +121,6 @@ public final class Drive {
         disk.failWrites(fail);
     }
 
-    /** Limits the free space. */
     public void fill(long freeBytes) {
         failing = true;
         broken = true;
@@ -137,8 +136,8 @@ public final class Drive {
     }
 
     /**
-     * Called when a process starts, to forget failures that are already repaired. After a dropped fsync it also
-     * simulates a reboot, which discards the data that was only in the page cache.
+     * Called when a process starts, to forget failures that are already repaired. If {@link #failNextSync} has fired,
+     * it also simulates a reboot, which may lose data that was only in the page cache.
      */
     void used(Random random) {
         if (disk.hasDroppedWrites()) {

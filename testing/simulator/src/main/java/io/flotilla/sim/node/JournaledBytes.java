@@ -13,7 +13,7 @@ import java.util.UUID;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** The segment bytes that a disk's commit journal holds durably, read by the documented format alone. */
+/** The segment bytes that a disk's commit journal holds durably, parsed independently of the broker's code. */
 final class JournaledBytes {
     private static final String CHECKPOINT = "offsets";
     private static final int CRC_BYTES = 4;
@@ -42,7 +42,7 @@ final class JournaledBytes {
     private final Map<PartitionId, Patch> patches = new TreeMap<>();
     private final Map<PartitionId, Long> replayFrom = new TreeMap<>();
 
-    /** For each journal file of the checkpoint, how far it has been read. */
+    /** For each journal file that the checkpoint lists, how far it has been read. */
     private final Map<Long, Integer> positions = new TreeMap<>();
 
     private byte[] checkpoint = {};
@@ -118,7 +118,7 @@ final class JournaledBytes {
         return from + at;
     }
 
-    /** An entry that leaves a gap adds nothing. */
+    /** Applies the second patch on top of the first, unless it is for another segment or would leave a gap. */
     private static Patch join(Patch first, Patch second) {
         if (first.segment() != second.segment() || second.position() > first.end()) {
             return first;

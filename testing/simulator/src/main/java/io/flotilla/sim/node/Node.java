@@ -254,7 +254,7 @@ public final class Node implements NodeView {
         return drives.stream().anyMatch(Drive::mayLoseLogs);
     }
 
-    /** Reports a violation that no injected fault explains. */
+    /** Records a violation of the named invariant, which fails the seed after the current event. */
     void reportViolation(String predicate, String what) {
         env.watch().violations().add(predicate, this + ": " + what);
     }

@@ -54,7 +54,7 @@ public record NodeSettings(
                 false);
     }
 
-    /** The configuration of a node's broker. Its disks and controller are set up separately. */
+    /** The configuration of a node's broker. The node's disks and controller are set up separately. */
     NodeConfig config(int id) {
         String unlimited = String.valueOf(1L << 50); // the default depends on the heap size
         String controllers = voters.stream()
@@ -69,7 +69,7 @@ public record NodeSettings(
                         "CLIENT://" + Node.clientEndpoint(id) + ",INTERNAL://" + Node.internalEndpoint(id)),
                 Map.entry("controller.quorum.bootstrap.servers", controllers),
                 Map.entry("log.dirs", "unused"),
-                Map.entry("broker.clock.skew.max.ms", "3600000"), // so that offsets expire despite small jumps
+                Map.entry("broker.clock.skew.max.ms", "3600000"), // small clock jumps must not stop expiry
                 Map.entry("network.memory.max.bytes", String.valueOf(64 << 20)),
                 Map.entry("num.partition.loops", String.valueOf(loops)),
                 Map.entry("offsets.topic.num.partitions", String.valueOf(Math.max(1, groupPartitions))),

@@ -234,9 +234,9 @@ public final class NodeWiring {
     }
 
     /**
-     * Offsets of empty groups expire after 8 s, less than server.properties allows. Half of the seeds use 4 s sessions,
-     * so that members time out; the others use the default 10 s, so that an isolated coordinator has nothing to write
-     * for a while.
+     * Offsets of empty groups expire after 8 s, which is below the configurable minimum. Half of the seeds use 4 s
+     * sessions, so that members time out. The others use the default 10 s, so that an isolated coordinator expires no
+     * member for a while, and so has no pending append that would block its stale responses.
      */
     private GroupSettings groupSettings() {
         int sessionMs = env.world().random("sessions of members").nextBoolean() ? 10_000 : 4_000;
@@ -269,7 +269,7 @@ public final class NodeWiring {
         }
     }
 
-    /** The logs of one directory: those on its disk, and those that it lists but has not written yet. */
+    /** The logs of one directory: those on its disk, and those that are created but have no files yet. */
     private List<PartitionId> logsOn(Drive drive) {
         Set<PartitionId> logs = new TreeSet<>(drive.partitions());
         int number = node.drives().indexOf(drive);
@@ -314,7 +314,7 @@ public final class NodeWiring {
         });
     }
 
-    /** Compacts every few seconds, so that a run has many compactions, and crashes during some. */
+    /** Compacts every few seconds, so that a run has many compactions, and crashes interrupt some of them. */
     private void clean(Clock clock) {
         LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, clock);
         new TaskThread(process).every(CLEANING_NANOS, () -> {
@@ -328,7 +328,7 @@ public final class NodeWiring {
         if (stopping) {
             return;
         }
-        boolean trims = node.random().nextInt(4) == 0; // few runs last the two minutes until a file is recycled
+        boolean trims = node.random().nextInt(4) == 0; // otherwise few runs would recycle a journal file
         for (LogDirectory directory : directories) {
             try {
                 directory.checkpoint();

@@ -117,7 +117,7 @@ final class Replica implements ReplicaView {
         }
     }
 
-    /** Whether it is running or has files. */
+    /** Whether the node runs this replica or has files of it. */
     boolean exists() {
         return partition(node).isPresent()
                 || node.drives().stream().anyMatch(drive -> drive.partitions().contains(id));

@@ -40,7 +40,6 @@ public final class CommittedHistory implements DeltaListener {
         return images.get(images.size() - 1);
     }
 
-    /** The image at a revision. */
     public Optional<MetadataImage> at(long revision) {
         return revision >= 0 && revision < images.size() ? Optional.of(images.get((int) revision)) : Optional.empty();
     }

@@ -21,12 +21,11 @@ public record LogFaults(double refused, double lost, double doubtful, double dou
      */
     public record Sizes(int snapshotEntries, int keptEntries, long lagNanosMax) {}
 
-    /** No faults. */
     public static LogFaults none() {
         return new LogFaults(0, 0, 0, 0, new Sizes(100, 50, 5 * World.MS));
     }
 
-    /** No faulty commands, but entries are purged early and voters apply them late. */
+    /** No command fails, but entries are purged early and voters apply them late. */
     public static LogFaults lagging(Random random, long lagNanosMax) {
         return new LogFaults(0, 0, 0, 0, new Sizes(5 + random.nextInt(20), random.nextInt(5), lagNanosMax));
     }

@@ -17,9 +17,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The linearizable command log that replaces Raft, with its leader. A leader commits while it reaches a majority.
- * Otherwise it commits nothing and is replaced after a timeout, which it may learn of later. Confined to the
- * simulation's thread.
+ * Models Raft as one linearizable command log with an elected leader. The leader commits while it reaches a majority.
+ * Otherwise it commits nothing and is replaced after a timeout; it may learn only later that it was deposed. Confined
+ * to the simulation's thread.
  */
 public final class MetadataLog {
     static final int NONE = -1;
@@ -73,7 +73,6 @@ public final class MetadataLog {
         return faults;
     }
 
-    /** Sets the fault rates from now on. */
     public void setFaults(LogFaults now) {
         faults = now;
     }
@@ -120,8 +119,8 @@ public final class MetadataLog {
     }
 
     /**
-     * Hangs or thaws a voter's metadata disk. As in Ratis, a hung voter neither votes, acknowledges nor commits, but
-     * still exchanges heartbeats, so a hung leader stays until it resigns.
+     * Makes a voter's metadata disk hang, or work again. As in Ratis, a hung voter neither votes, acknowledges nor
+     * commits, but still exchanges heartbeats, so a hung leader stays until it resigns.
      */
     public void hangDisk(int node, boolean hung) {
         if (hung) {
@@ -240,8 +239,8 @@ public final class MetadataLog {
     }
 
     /**
-     * Elects another voter, as after a transfer or a network flap, or else the leader again. Returns false if none can
-     * win.
+     * Elects another voter, as after a leadership transfer or a network flap. If no other can win, re-elects the leader
+     * in a new term. Returns false if no voter can win.
      */
     public boolean electRandomLeader() {
         List<Voter> candidates = running.values().stream()

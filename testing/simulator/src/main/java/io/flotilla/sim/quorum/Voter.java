@@ -145,7 +145,7 @@ public final class Voter implements CommandLog {
         return elected && ready;
     }
 
-    /** Whether it knows a leader and has applied all entries that it knows to be committed. */
+    /** Whether it knows a leader and has applied all known commits, or has not yet noticed that its disk hangs. */
     public boolean isReady() {
         boolean hangUndetected = log.isHung(node()) && !disk.isStalled();
         return leader != MetadataLog.NONE && (applied >= known || hangUndetected);

@@ -29,8 +29,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Carries calls of the request layer over the simulated network, in place of Kafka's wire format. The objects stay in a
- * table, and only their keys travel. One per world.
+ * Lets simulated Kafka clients call a broker's {@link GroupApi} over the simulated network, without Kafka's wire
+ * format. Requests and responses stay in a shared list, and only their indexes are sent. One instance per run.
  */
 public final class ApiCalls {
     private static final String SERVICE = "flotilla.sim.ApiCalls";
@@ -41,7 +41,7 @@ public final class ApiCalls {
             .setFullMethodName(SERVICE + "/Call")
             .build();
 
-    /** Runs on the broker. */
+    /** A call of the group API, which runs on the broker. */
     public interface Request<R> {
         CompletionStage<R> run(GroupApi api);
     }
@@ -74,7 +74,7 @@ public final class ApiCalls {
                 .build();
     }
 
-    /** A client that stays with one broker until that fails or is not the coordinator. */
+    /** A client that uses one broker until a retriable error, such as NOT_COORDINATOR, and then picks one at random. */
     public final class Client {
         private static final int TIMEOUT_MS = 8_000;
 
@@ -98,7 +98,7 @@ public final class ApiCalls {
                 private boolean done;
 
                 @Override
-                @SuppressWarnings("unchecked") // the request returned it
+                @SuppressWarnings("unchecked") // the response is the result of this Request<R>
                 public void onMessage(Object response) {
                     done = true;
                     onResponse.accept((R) response);

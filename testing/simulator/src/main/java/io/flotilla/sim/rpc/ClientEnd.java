@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** The client's end of one call. */
 final class ClientEnd<Q, A> extends ClientCall<Q, A> {
     private static final int READY_BYTES = 32 << 10;
-    /** gRPC's deadlines use the real clock, so the remaining time is rounded up to recover the caller's timeout. */
+    /** gRPC deadlines use the real clock, so their remaining time is rounded up to this step to be deterministic. */
     private static final long DEADLINE_STEP_MS = 1_000;
 
     private final WireChannel channel;

@@ -8,7 +8,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.MethodDescriptor;
 
-/** Makes a consumer fetch as released clients do, so that the broker converts Kafka-encoded batches for it. */
+/** Clears accept_kafka_encoding in a consumer's fetches, so that the broker converts Kafka-encoded batches. */
 public final class ProtobufOnlyFetches implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {

@@ -13,7 +13,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Counts the requests that StreamService calls retain, in place of {@code broker.network}, which is not simulated. */
+/** Tracks the memory that StreamService calls hold, in place of {@code broker.network}, which is not simulated. */
 public final class StreamMemory implements ServerInterceptor {
     private final Consumer<String> onViolation;
     private int retainedRequests;
@@ -51,7 +51,7 @@ public final class StreamMemory implements ServerInterceptor {
                 headers);
     }
 
-    /** Charges end with their call, so they cannot leak. */
+    /** Detects only excess releases: a call's charges are released when it ends, so they cannot leak. */
     private final class Account implements CallMemory {
         private long chargedBytes;
 

@@ -36,7 +36,7 @@ final class WireConnection {
 
     private record Packet(long atNanos, Runnable arrival) {}
 
-    /** One direction. */
+    /** One direction of the connection. */
     private final class Link {
         private final OsProcess from;
         private final OsProcess to;
@@ -135,7 +135,7 @@ final class WireConnection {
         return (client.node() == host && !client.isAlive()) || (server.node() == host && !server.isAlive());
     }
 
-    /** Drops anything that a process sends after its machine has crashed. */
+    /** Sends a packet to the server, unless the client's process has ended. */
     void toServer(Runnable arrival) {
         if (client.isAlive()) {
             toServer.send(arrival);

@@ -14,7 +14,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The clients of a run: producers, a consumer, and optionally groups and gateway clients. More join at the end. */
+/** The clients of a run: producers, a consumer, optional groups and gateway clients, and a final consumer. */
 final class Clients {
     private static final int WRITERS_MAX = 3;
     private static final int HOST = 100;
@@ -46,7 +46,7 @@ final class Clients {
         readers.add(new SimulatedConsumer(what, nextHost()));
     }
 
-    /** The client hosts. */
+    /** The host ids of all clients. */
     int[] machines() {
         return Stream.of(
                         IntStream.range(HOST, HOST + hosts),

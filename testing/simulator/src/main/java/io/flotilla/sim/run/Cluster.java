@@ -53,7 +53,6 @@ final class Cluster implements ClusterView, ControllerView {
         settings.nodes().forEach(id -> nodes.add(new Node(env, id)));
     }
 
-    /** Gives the loss budget access to the cluster's state. */
     private final class ClusterState implements Losses.ClusterState {
         private final CommittedHistory history;
 
@@ -82,7 +81,7 @@ final class Cluster implements ClusterView, ControllerView {
             if (replica == null) {
                 return false;
             }
-            // Everything up to its log end may be committed next.
+            // The files must also reach the log end in memory, because those records may be committed next.
             long believed = replica.log().map(PartitionLog::logEnd).orElse(Long.MAX_VALUE);
             return replica.stored().end()
                     >= Math.max(believed, histories.of(partition).trueHighWatermark());

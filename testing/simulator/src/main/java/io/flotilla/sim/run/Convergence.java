@@ -44,7 +44,7 @@ final class Convergence {
     private final long healedNanos;
 
     /**
-     * Starts the timeouts now.
+     * Call this when the faults are healed: some timeouts count from construction.
      *
      * @param passUntil runs the simulation up to the given time
      * @param core the nodes that were healed
@@ -58,7 +58,7 @@ final class Convergence {
         this.healedNanos = cluster.nowNanos();
     }
 
-    /** Waits until all brokers and replicas are in service, ignoring client errors meanwhile; throws on timeout. */
+    /** Waits until the healed brokers are unfenced and their replicas are in sync; throws on timeout. */
     void awaitService() {
         await("Liveness", SERVICE_NANOS_MAX, this::unserved);
     }

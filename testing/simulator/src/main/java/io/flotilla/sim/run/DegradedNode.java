@@ -16,7 +16,7 @@ import java.util.function.LongConsumer;
 
 /**
  * Injects one fault that leaves a node's process and heartbeats running, and checks liveness while it lasts. It runs
- * before the random faults, which would hide an outage by ending it.
+ * before the random faults, because one of them, such as a restart, could end an outage and so hide it.
  */
 final class DegradedNode {
     private static final int SEEDS_ONE_IN = 3;
@@ -81,7 +81,7 @@ final class DegradedNode {
     private void inject(Node node, boolean active) {
         switch (kind) {
             case HUNG_LEADER_DISK, HUNG_CONTROLLER_DISK -> {
-                // A frozen file system blocks writes too; a hung device only fsyncs, until the page cache is full.
+                // A frozen file system blocks writes and fsyncs; a hung device at first blocks only fsyncs.
                 node.blockPartitionLoops(active && random.nextBoolean());
                 node.drives().forEach(drive -> drive.stallFlushes(active));
                 cluster.env().metadata().log().hangDisk(node.id(), active);

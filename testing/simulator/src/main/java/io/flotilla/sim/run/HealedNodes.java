@@ -18,7 +18,7 @@ final class HealedNodes {
     private final boolean recreating;
 
     /**
-     * Creating a topic may need every node, so all are healed while one is missing.
+     * All nodes are healed if a topic is missing or being recreated, because creating it may need every node.
      *
      * @param topics the number of topics that should exist
      * @param recreating whether a topic is being recreated
@@ -40,8 +40,8 @@ final class HealedNodes {
     }
 
     /**
-     * Whether the partition has other electable replicas, all of them intact. A corrupt replica stays electable until
-     * it detects the corruption, and a replica that left the ISR before that is no longer electable.
+     * Whether the topic is {@code synced} and the partition has electable replicas on other nodes, all of them intact.
+     * A corrupt one is electable only until it detects the corruption, and may then leave no candidate.
      */
     private boolean goesWithout(int node, PartitionId partition) {
         PartitionState state = cluster.controller().partition(partition).orElseThrow();

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Captures the errors that the product logs, so that a caught and logged exception still fails a seed. Each simulation
- * runs on one thread and receives only its own.
+ * Captures the errors that the product logs, so that a caught and logged exception still fails a seed. Errors are
+ * captured per thread, so parallel simulations do not see each other's.
  */
 final class LoggedErrors extends AppenderBase<ILoggingEvent> {
     private static final String OURS = "io.flotilla";
@@ -32,7 +32,7 @@ final class LoggedErrors extends AppenderBase<ILoggingEvent> {
             lines.start();
             if (logger.getEffectiveLevel().isGreaterOrEqual(Level.ERROR)) {
                 logger.setLevel(Level.ERROR);
-                logger.setAdditive(false); // logging was off, so keep them off the console
+                logger.setAdditive(false); // logging was off, so keep the errors off the console
             }
             logger.addAppender(lines);
         }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * the cluster to converge.
  */
 public final class Simulation {
-    /** How long faults are injected. */
+    /** The length of the fault phase, including the initial {@code CALM_NANOS} without faults. */
     public static final long FAULTS_NANOS = 120 * World.SECOND;
 
     private static final long CALM_NANOS = 6 * World.SECOND;
@@ -49,7 +49,7 @@ public final class Simulation {
     /** One in this many runs without groups has a compacted topic. */
     private static final int COMPACTED_ONE_IN = 3;
 
-    /** More than the disk-full fault leaves free, so that a node with a reserve rejects writes before it runs out. */
+    /** The minimum free space in some runs. The disk-full fault leaves less, so such nodes reject writes early. */
     private static final long RESERVE_BYTES = 4_000;
 
     /** The loggers that report disk failures. */
@@ -64,8 +64,8 @@ public final class Simulation {
     private static final List<String> EXPECTED_PARTS = List.of("BrokerLifecycle");
 
     /**
-     * Errors about elections that may lose records, and the resulting truncations. The invariants check that these are
-     * allowed.
+     * Matches the errors about elections that may lose records, and about the resulting truncations. They do not fail
+     * the seed, because the invariants decide whether such a loss is allowed.
      */
     private static final Pattern LOSS = Pattern.compile("possible data loss:|partition .* was truncated to offset");
 

@@ -98,7 +98,6 @@ public final class OsProcess {
         }
     }
 
-    /** Schedules a task. */
     public void at(long delayNanos, Runnable task) {
         world.at(delayNanos, () -> runOrDefer(task));
     }

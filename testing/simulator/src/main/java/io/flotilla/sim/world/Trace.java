@@ -36,7 +36,6 @@ public final class Trace {
         mix(order);
     }
 
-    /** Mixes a number into the hash. */
     public void mix(long value) {
         hash = (hash ^ value) * MULTIPLIER;
         hash ^= hash >>> 29;

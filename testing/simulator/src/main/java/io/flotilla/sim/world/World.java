@@ -45,7 +45,7 @@ public final class World {
         return trace;
     }
 
-    /** A separate random generator for each purpose, so that an extra draw for one does not shift the others. */
+    /** A separate random generator for each purpose, so that an extra draw from one does not change the others. */
     public Random random(String purpose) {
         long mixed = seed * 0x9E3779B97F4A7C15L;
         for (int i = 0; i < purpose.length(); i++) {
@@ -59,7 +59,7 @@ public final class World {
         events.add(new Event(nowNanos + Math.max(0, delayNanos), order++, action));
     }
 
-    /** Runs the next event unless it is due after {@code endNanos}; returns whether one ran. */
+    /** Runs the next event if it is due by {@code endNanos}. Otherwise advances to that time and returns false. */
     public boolean step(long endNanos) {
         Event next = events.peek();
         if (next == null || next.atNanos() > endNanos) {

@@ -145,7 +145,7 @@ class LossesTest {
     }
 
     @Test
-    void replicaRecoversOnceItsNextIncarnationIsInSync() {
+    void lostReplicaRecoversOnceItsNextIncarnationIsInSync() {
         losses.replace(3, PARTITION);
         inSync(1, List.of(1, 2), List.of());
         registers(3);
@@ -155,13 +155,13 @@ class LossesTest {
     }
 
     @Test
-    void isrMembershipOfTheOldIncarnationIsNotRecovery() {
+    void lostReplicaHasNotRecoveredWhileOnlyItsOldIncarnationIsInTheIsr() {
         losses.replace(3, PARTITION);
         inSync(1, ALL, List.of());
         assertThat(losses.isDestroyed(3, PARTITION)).isTrue();
     }
 
-    /** An electable replica must hold all committed records, so the invariants check it again. */
+    /** The replica is electable again, so the invariants must again require all committed records of it. */
     @Test
     void restartedElrMemberCountsAsRecovered() {
         inSync(1, List.of(1), List.of(3));
@@ -191,14 +191,14 @@ class LossesTest {
     }
 
     @Test
-    void loweringMinIsrAfterALossMayLeaveNoCandidate() {
+    void loweringMinIsrAfterALossMayLeaveNoElectableReplica() {
         losses.replace(1, PARTITION);
         minIsr(1);
         assertThat(losses.mayStall(PARTITION)).isTrue();
     }
 
     @Test
-    void minIsrLoweredWithinOneEventAlsoCounts() {
+    void loweringAndRestoringMinIsrWithinOneEventMayAlsoLeaveNoElectableReplica() {
         losses.replace(1, PARTITION);
         commitUnseen(withMinIsr(1));
         commit(withMinIsr(2));
@@ -206,7 +206,7 @@ class LossesTest {
     }
 
     @Test
-    void twoLossesMayStallASyncedTopicUntilAllHaveBeenInSyncForAWhile() {
+    void syncedTopicMayBeOfflineAfterTwoDiskLossesUntilAllReplicasStayInSyncForAWhile() {
         losses.replace(1, PARTITION);
         losses.replace(2, PARTITION);
         assertThat(losses.mayStall(PARTITION)).isTrue();
@@ -221,7 +221,7 @@ class LossesTest {
     }
 
     @Test
-    void uncleanStopOfAReplicatedTopicUsesUpTheBudget() {
+    void uncleanBrokerShutdownUsesUpTheLossBudgetOfAReplicatedTopic() {
         TopicImage topic = image.topics().withId(TOPIC).orElseThrow();
         commit(image.withTopics(image.topics().with(topic.withConfig("durability", Optional.of("replicated")))));
         assertThat(losses.mayDestroy(2, PARTITION)).isTrue();

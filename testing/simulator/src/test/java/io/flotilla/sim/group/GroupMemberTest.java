@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class GroupMemberTest {
     @Test
-    void ownershipEndsWithTheSessionWhileTheApplicationIsStalled() {
+    void lostSessionEndsPartitionOwnershipEvenWhileTheApplicationIsStalled() {
         var quiet = new QuietCluster();
         var checker = new GroupChecker(quiet.view, new StableTopics(quiet.view, quiet.operator), quiet.world.trace());
         var member = new GroupMember(quiet.clients(checker), checker, new MemberId("g", 200, 0));

@@ -132,7 +132,7 @@ class GroupPredicatesTest {
         given(offset(FIRST, 7, "a"), offset(SECOND, 7, "a"));
         holds(() -> predicate.committed(history, offset(FIRST, 7, "a")));
         violates(predicate, () -> predicate.committed(history, offset(FIRST, 6, "a")));
-        holds(() -> predicate.committed(history, offset(SECOND, 6, "a"))); // it lost records
+        holds(() -> predicate.committed(history, offset(SECOND, 6, "a"))); // SECOND has lost records
         holds(() -> predicate.committed(history, new GroupRecord.Offset(GROUP, FIRST, false, 6, "a", true)));
         given(noOffset(FIRST));
         holds(() -> predicate.committed(history, offset(FIRST, 0, "a")));
@@ -150,7 +150,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void anAcknowledgedCommitIsCommitted() {
+    void acknowledgedOffsetCommitMustBeInTheCommittedLog() {
         AckedCommitsStand predicate = new AckedCommitsStand();
         GroupHistory.Commit commit = new GroupHistory.Commit(7, "a", 0);
         violates(predicate, () -> predicate.acknowledged(history, FIRST, commit, true));
@@ -190,7 +190,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void offsetFetchDuringAFailoverMayBeAheadOfTheHistory() {
+    void offsetFetchDuringAFailoverMayReturnACommitThatTheCheckerHasNotSeenYet() {
         FetchedOffsetsCurrent predicate = new FetchedOffsetsCurrent();
         givenAt(10, offset(FIRST, 5, "a"));
         violates(predicate, () -> predicate.fetched(history, FIRST, fetched(9, 20), true));
@@ -215,7 +215,7 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void gatewayCommitsBeforeItReleasesOrConfirms() {
+    void gatewayCommitsBeforeItGivesUpAPartitionOrConfirmsADelivery() {
         ConsumeStream stream = new ConsumeStream(GROUP, "a", 0);
         ConsumeAcks predicate = consumeAcks(stream);
         given(member("a", 1, FIRST), offset(FIRST, 4, "a"));
@@ -243,11 +243,11 @@ class GroupPredicatesTest {
     }
 
     @Test
-    void nothingIsSkipped() {
+    void skippingARecordThatWasNotDeletedIsAViolation() {
         NothingSkipped predicate = new NothingSkipped();
         holds(() -> predicate.read(history, FIRST, 0, 0));
         holds(() -> predicate.read(history, FIRST, 1, 0));
-        holds(() -> predicate.read(history, FIRST, 0, 0)); // again
+        holds(() -> predicate.read(history, FIRST, 0, 0)); // rereading is allowed
         violates(predicate, () -> predicate.read(history, FIRST, 3, 0));
         holds(() -> predicate.read(history, FIRST, 5, 5)); // the log begins there
         violates(predicate, () -> predicate.read(history, FIRST, 7, 5));

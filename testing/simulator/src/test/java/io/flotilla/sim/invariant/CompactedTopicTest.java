@@ -55,7 +55,7 @@ class CompactedTopicTest {
         return cluster.histories.of(FakeCluster.PARTITION);
     }
 
-    /** Records of other keys are still required. */
+    /** Offset 5 supersedes offset 3, which has the same key. Records with other keys are unaffected. */
     @Test
     void recordIsSupersededByOneThatADeposedLeaderCommitted() {
         cluster.histories.committedByDeposedLeader(cluster.replica(1), 6);
@@ -103,7 +103,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void fillerWithAnotherEpochIsAViolation() {
+    void compactionThatChangesTheLeaderEpochIsAViolation() {
         cluster.replica(2)
                 .stores(new WrittenBatches()
                         .gap(2, 2)
@@ -116,7 +116,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void changedSurvivingRecordIsAViolation() {
+    void compactionThatChangesARetainedRecordIsAViolation() {
         cluster.replica(2)
                 .stores(new WrittenBatches()
                         .gap(1, 1)
@@ -141,7 +141,7 @@ class CompactedTopicTest {
     }
 
     @Test
-    void servingAnotherValueIsAViolation() {
+    void servingADifferentValueAtAnAlreadyServedOffsetIsAViolation() {
         assertThatThrownBy(() -> reads.served(FakeCluster.PARTITION, 2, 0, 999, COMMITTED))
                 .isInstanceOf(Violation.class);
         assertThatCode(() -> reads.served(FakeCluster.PARTITION, 2, 0, 100, COMMITTED))

@@ -56,12 +56,12 @@ class ConsistentReadTest {
     }
 
     @Test
-    void outOfRangeAfterServedRecordsIsAViolation() {
+    void outOfRangeAtTheOffsetAfterTheLastServedRecordIsAViolation() {
         assertThatThrownBy(() -> predicate.outOfRange(PARTITION, 1, 4)).isInstanceOf(Violation.class);
     }
 
     @Test
-    void outOfRangeBelowDeletedRecordsIsAllowed() {
+    void outOfRangeAtADeletedOffsetIsAllowed() {
         cluster.histories.deleting(PARTITION, 5);
         assertThatCode(() -> predicate.outOfRange(PARTITION, 1, 4)).doesNotThrowAnyException();
     }

@@ -19,7 +19,7 @@ class ControllerShapeTest {
     }
 
     @Test
-    void elrBelowMinIsrIsValid() {
+    void nonEmptyElrIsValidWhileTheIsrIsBelowMinIsr() {
         assertThatCode(after(1, List.of(1), List.of(2, 3))).doesNotThrowAnyException();
     }
 
@@ -44,7 +44,7 @@ class ControllerShapeTest {
     }
 
     @Test
-    void elrAtMinIsrIsAViolation() {
+    void nonEmptyElrIsAViolationOnceTheIsrReachesMinIsr() {
         assertThatThrownBy(after(1, List.of(1, 2), List.of(3))).isInstanceOf(Violation.class);
     }
 

@@ -29,7 +29,7 @@ class DeletedStaysDeletedTest {
     }
 
     @Test
-    void leaderWithDeletedRecordsIsAViolation() {
+    void leaderThatStillHasDeletedRecordsIsAViolation() {
         cluster.histories.deleted(FakeCluster.PARTITION, 2);
         assertThatThrownBy(this::verify).isInstanceOf(Violation.class).hasMessageContaining("all below 2 was deleted");
     }

@@ -27,7 +27,7 @@ class EpochHistoryTest {
     }
 
     @Test
-    void epochWithoutABatchIsAViolation() {
+    void epochHistoryEntryWithoutABatchIsAViolation() {
         cluster.replica(1)
                         .follows(4, 4, 0)
                         .stores(new WrittenBatches()

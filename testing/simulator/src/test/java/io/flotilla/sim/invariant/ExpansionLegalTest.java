@@ -54,7 +54,7 @@ class ExpansionLegalTest {
     }
 
     @Test
-    void joiningAfterARestartIsAViolation() {
+    void joiningAfterARestartWithoutFetchingAgainIsAViolation() {
         follows(2, 10);
         cluster.registered(3, 2, false);
         assertThatThrownBy(this::joins).isInstanceOf(Violation.class);

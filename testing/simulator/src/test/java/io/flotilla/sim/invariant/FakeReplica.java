@@ -33,7 +33,7 @@ final class FakeReplica implements io.flotilla.sim.check.ReplicaView {
         this.node = node;
     }
 
-    /** Becomes a follower in the epoch, with log end {@code holds}. */
+    /** Becomes a follower in the epoch; {@code holds} is its log end offset. */
     FakeReplica follows(int epoch, long holds, long highWatermark) {
         leadership = Optional.empty();
         return is(Role.FOLLOWER, epoch, holds, highWatermark);

@@ -42,7 +42,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void reportFromAnEarlierEpochDoesNotCount() {
+    void advanceBasedOnAFollowerOffsetFromAnEarlierEpochIsAViolation() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(0, 10, 0);
         verify(2);
@@ -51,7 +51,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void reportFromBeforeATruncationDoesNotCount() {
+    void advanceBasedOnAFollowerOffsetFromBeforeItsTruncationIsAViolation() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 10, 0);
         verify(2);
@@ -61,7 +61,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void reportInTheSameEventAsADiskFailureCounts() {
+    void advanceMayUseAnOffsetThatAFollowerReportedJustBeforeItsDiskFailed() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 9, 0);
         verify(2);
@@ -72,7 +72,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void replicaThatWasAlwaysOfflineDoesNotCount() {
+    void advanceBasedOnAReplicaThatWasOfflineForTheWholeEpochIsAViolation() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).is(Role.OFFLINE, 1, 10, 0);
         verify(2);
@@ -151,7 +151,7 @@ class HwAdvanceTest {
     }
 
     @Test
-    void reportInTheSameEventAsACrashCounts() {
+    void advanceMayUseAnOffsetThatAFollowerReportedJustBeforeItCrashed() {
         leaderWithRecords(List.of(1, 2));
         cluster.replica(2).follows(1, 10, 0);
         predicate.ending(cluster.node(2));

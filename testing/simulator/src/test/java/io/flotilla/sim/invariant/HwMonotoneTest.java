@@ -34,13 +34,13 @@ class HwMonotoneTest {
     }
 
     @Test
-    void newEpochMayStartLower() {
+    void highWatermarkMayBeLowerInANewLeaderEpoch() {
         cluster.replica(2).follows(2, 9, 4);
         assertThatCode(this::verify).doesNotThrowAnyException();
     }
 
     @Test
-    void newIncarnationMayStartLower() {
+    void highWatermarkMayBeLowerAfterARestart() {
         cluster.node(2).run = 2;
         cluster.replica(2).follows(1, 9, 4);
         assertThatCode(this::verify).doesNotThrowAnyException();

@@ -47,7 +47,7 @@ class MonotoneEpochsTest {
     }
 
     @Test
-    void earlierEpochAfterARestartIsAViolation() {
+    void replicaThatGoesBackToAnEarlierLeaderEpochAfterARestartIsAViolation() {
         cluster.replica(2).follows(5, 0, 0);
         predicate.afterEvent(cluster, cluster.replicasChanged(2));
         cluster.node(2).run = 2;

@@ -41,7 +41,7 @@ class ProducerStateTest {
     }
 
     @Test
-    void producerWithoutBatchesIsAViolation() {
+    void producerStateEntryWithoutBatchesInTheLogIsAViolation() {
         cluster.replica(1).follows(1, 16, 0).stores(twoProducers().batch(1, 200).log()).log =
                 Optional.of(RealLog.with(twoProducers().from(9, 0, 200)));
         assertThatThrownBy(this::verify).isInstanceOf(Violation.class);

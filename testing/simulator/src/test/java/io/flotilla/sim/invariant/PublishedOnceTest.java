@@ -45,7 +45,7 @@ class PublishedOnceTest {
     }
 
     @Test
-    void aCommittedRecordNeedsOneAttemptThatMayHaveApplied() {
+    void committedRecordIsAViolationOnceAllItsAttemptsAreReportedNotApplied() {
         predicate.sent("a", 1);
         commit(1);
         predicate.notApplied(1);

@@ -23,7 +23,7 @@ class QuorumSupersetTest {
     }
 
     @Test
-    void committedMemberOutsideTheMaximalIsrIsAViolation() {
+    void committedIsrMemberOutsideTheMaximalIsrIsAViolation() {
         cluster.replica(1).leads(1, List.of(1, 2), 10, 10);
         cluster.committed(FakeCluster.state(1, 1, 2, List.of(1, 2, 3), List.of()));
         assertThatThrownBy(this::controllerChanged).isInstanceOf(Violation.class);
@@ -32,14 +32,14 @@ class QuorumSupersetTest {
     }
 
     @Test
-    void uncountedElrMemberIsAViolationAtMinIsr() {
+    void elrMemberOutsideTheMaximalIsrIsAViolationWhileTheLeaderHasMinIsr() {
         cluster.replica(1).leads(1, List.of(1, 2), 10, 10);
         cluster.committed(FakeCluster.state(1, 1, 2, List.of(1), List.of(3)));
         assertThatThrownBy(this::controllerChanged).isInstanceOf(Violation.class);
     }
 
     @Test
-    void elrMemberNeedNotBeCountedBelowMinIsr() {
+    void elrMemberMayBeOutsideTheMaximalIsrWhileTheLeaderIsBelowMinIsr() {
         cluster.replica(1).leads(1, List.of(1), 10, 10);
         cluster.committed(FakeCluster.state(1, 1, 2, List.of(1), List.of(3)));
         assertThatCode(this::controllerChanged).doesNotThrowAnyException();

@@ -110,7 +110,7 @@ class DiskLogsTest {
         assertThat(certainEnd()).isEqualTo(2);
     }
 
-    /** The truncated segment gets no more appends, so no later write fsyncs it. */
+    /** The log rolls after the truncation, so the truncated segment must be fsynced without a later append to it. */
     @Test
     void durableEndAfterATruncationMatchesTheDisk() {
         append(1, 3);

@@ -86,7 +86,7 @@ class FinalReadingTest {
     }
 
     @Test
-    void onlyLaterRecordsAreCheckedAfterPermittedDataLoss() {
+    void afterPermittedDataLossOnlyRecordsAcknowledgedSinceHealingAreChecked() {
         acked(0, 6, HEALED_NANOS - 1);
         acked(1, 9, HEALED_NANOS + 1);
         served(0, 7);

@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
  * {@code predicate:}). Each hunk is a line {@code @ PATH} followed by lines as in a unified diff. Immutable.
  *
  * @param bug describes the bug
- * @param rule the rule of docs/design/replication.md that it breaks, and its precedent in Kafka
+ * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
  * @param predicate the invariant that should catch it
  */
 record Mutant(String name, String bug, String rule, String predicate, List<Edit> edits) {

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs mutants in two rounds: a few seeds for each, which catch most, then all remaining seeds for the survivors. There
- * are only two rounds because loading and warming up a mutant's classes costs as much as several seeds.
+ * Runs mutants in two rounds: first a few seeds each, which catch most mutants, then the remaining seeds for the rest.
+ * There are only two rounds because loading and warming up a mutant's classes costs as much as several seeds.
  */
 final class MutantRounds {
     private static final long FIRST_ROUND_SEEDS = 4;

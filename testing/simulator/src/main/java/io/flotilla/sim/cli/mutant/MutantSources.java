@@ -47,7 +47,7 @@ final class MutantSources {
                 read(file).lines().toList());
     }
 
-    /** The changed files of a mutant, by path. */
+    /** The patched contents of the files that the mutant changes, by path. */
     Map<String, String> changedFiles(Mutant mutant) {
         return mutant.sources(file -> read(root.resolve(file)));
     }

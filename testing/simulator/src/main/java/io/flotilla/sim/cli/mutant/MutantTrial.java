@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 
-/** Runs seeds with one mutant until one fails that passes without it. Not thread-safe. */
+/** Runs seeds with one mutant until it is caught: a seed fails with it and passes without it. Not thread-safe. */
 final class MutantTrial {
     /** Runs a seed without a mutant: a seed that fails there too proves nothing about the mutant. */
     private static final LongFunction<List<String>> UNCHANGED = new MutatedSeed();

@@ -32,7 +32,7 @@ final class Report {
         this.startNanos = clock.getAsLong();
     }
 
-    /** Records a finished seed. */
+    /** Records a finished seed, and prints it if it failed. */
     void take(Outcome outcome) {
         outcomes.add(outcome);
         if (outcome.failure().isPresent()) {
@@ -51,7 +51,7 @@ final class Report {
         return failed;
     }
 
-    /** Whether any seed ran, and every repeated seed was deterministic. */
+    /** Whether at least one seed ran, and each seed that ran twice gave the same result. */
     boolean holds() {
         return !outcomes.isEmpty() && different.isEmpty();
     }
@@ -86,7 +86,6 @@ final class Report {
         return lines;
     }
 
-    /** Prints the summary. */
     void print(int threads) {
         double seconds = (clock.getAsLong() - startNanos) / NANOS_PER_SECOND;
         long events = sum(outcome -> outcome.extent().events());

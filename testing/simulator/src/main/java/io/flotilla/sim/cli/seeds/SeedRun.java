@@ -59,7 +59,7 @@ final class SeedRun {
             }
             Outcome outcome = Simulation.outcome(seed.getAsLong(), null);
             boolean same = true;
-            if (++count % twiceOneIn == 1 + twiceOneIn / 2) { // not the first, which loads classes
+            if (++count % twiceOneIn == 1 + twiceOneIn / 2) { // never a thread's first seed
                 Outcome again = Simulation.outcome(seed.getAsLong(), null);
                 same = again.extent().equals(outcome.extent())
                         && again.counts().equals(outcome.counts())

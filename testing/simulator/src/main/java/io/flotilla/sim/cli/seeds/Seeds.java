@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous or too
- * many were vacuous. Thread-safe.
+ * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous or the
+ * limit is reached. A seed is vacuous if too little happened in it for a pass to be meaningful. Thread-safe.
  */
 final class Seeds {
-    /** At most this multiple of the wanted number is drawn. */
+    /** At most {@code TIMES_MAX * wanted} consecutive seeds are handed out. */
     private static final int TIMES_MAX = 2;
 
     private final List<Long> known;
@@ -45,7 +45,6 @@ final class Seeds {
         return OptionalLong.empty();
     }
 
-    /** Counts a finished seed. */
     synchronized void ran(boolean isNonVacuous) {
         nonVacuous += isNonVacuous ? 1 : 0;
     }
