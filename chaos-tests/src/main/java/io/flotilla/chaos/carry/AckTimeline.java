@@ -51,7 +51,7 @@ final class AckTimeline {
         return firstFailure;
     }
 
-    /** The acknowledged share of all records, 0 to 1. */
+    /** The fraction of the expected records that have been acknowledged, 0 to 1. */
     synchronized double share() {
         return (double) acknowledged / expected;
     }

@@ -9,7 +9,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Produces a text file through a node kill and verifies it; the quickstart runs this. */
+/** Produces the lines of a file, kills a node midway and verifies what consumers read. Used by the quickstart. */
 @Command(
         name = "carry-file",
         description = "Send a text into a replicated topic, kill a node midway, read everything back and compare.",

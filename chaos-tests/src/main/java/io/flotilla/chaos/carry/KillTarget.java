@@ -6,9 +6,8 @@ enum KillTarget {
     LEADER,
     /** The active controller, which does not lead the partition. */
     CONTROLLER,
-    /** The node that is both. */
+    /** A node that is both the partition leader and the active controller. */
     BOTH,
-    /** No node is killed. */
     NONE;
 
     boolean leadsPartition() {

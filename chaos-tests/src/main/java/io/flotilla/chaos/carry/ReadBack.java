@@ -62,7 +62,7 @@ final class ReadBack {
         return foreign;
     }
 
-    /** The digest of the text, reassembled by line number without the lost lines. */
+    /** The digest of the consumed lines, joined in line number order. */
     String sha256() {
         List<byte[]> lines = new ArrayList<>(byNumber.length);
         for (byte[] line : byNumber) {

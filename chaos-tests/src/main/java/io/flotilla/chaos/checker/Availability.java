@@ -33,13 +33,13 @@ public final class Availability {
     /** Writes should resume within this time. It is reported, not checked. */
     public static final long TARGET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A group may also have to wait for a silent member's session to expire. */
+    /** Added to the target for a group, which may have to wait for a failed member's session to expire. */
     private static final long SESSION_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** One workload on one partition. */
     public record Lane(Workload workload, String key) {}
 
-    /** The time between two operations without progress. */
+    /** A period without progress, bounded by two operations of the history. */
     public record Stall(Op from, Op to) {
         public long nanos() {
             return to.tNanos() - from.tNanos();
@@ -82,7 +82,7 @@ public final class Availability {
         });
     }
 
-    /** For histories that declare no workloads. */
+    /** Infers the workload from the kind of operation, for histories that declare no workloads. */
     private static Optional<Workload> impliedWorkload(Op op) {
         return switch (op.f()) {
             case SEND -> Optional.of(Workload.PRODUCER);
@@ -102,7 +102,7 @@ public final class Availability {
         track(workload, keys, ops, last.type() == OpType.INVOKE ? loadEnd : last);
     }
 
-    /** Adds the stalls from the first operation to {@code end}, and returns the last progress of each partition. */
+    /** Records the stalls up to {@code end}. Returns, per partition, the last operation that made progress. */
     private Map<String, Op> track(Workload workload, List<String> keys, List<Op> ops, Op end) {
         Map<String, Op> last = new HashMap<>();
         Map<String, Long> offsets = new HashMap<>();
@@ -158,7 +158,7 @@ public final class Availability {
                 .orElse(0);
     }
 
-    /** The longest stall that outlasted a survivable fault although there was time to fail over. */
+    /** The longest stall that was still going on when a survivable fault ended, after the failover target passed. */
     public Optional<Stall> neverResumed(FaultWindow window, Lane lane) {
         long end = window.end().tNanos();
         long since = end - TARGET_NANOS - (lane.workload().isGroup() ? SESSION_TIMEOUT_NANOS : 0);
@@ -192,7 +192,7 @@ public final class Availability {
                                         stall.to().idx())));
             }
         }
-        // Only a driver that declares its workloads waits for their progress before the final read.
+        // Needs declared workloads: only then is the driver known to wait for progress before the final read.
         if (history.finalRead().isPresent() && !history.workloads().isEmpty()) {
             long healed = faults.stream()
                     .mapToLong(window -> window.end().idx())

@@ -21,7 +21,7 @@ final class Expectations {
 
     private Expectations() {}
 
-    /** Call after {@link Losses}. */
+    /** Call after {@link Losses}, whose findings show whether an expected loss happened. */
     static void check(IndexedHistory history, Statistics statistics, Findings findings) {
         history.expectation().ifPresent(expected -> {
             checkChanges(

@@ -15,12 +15,12 @@ import java.util.stream.Collectors;
 /**
  * The time during which a fault was in effect.
  *
- * @param start the injection began
- * @param injected the injection completed
- * @param end the removal began; the last operation of the history if it never did
+ * @param start the operation that began the injection
+ * @param injected the operation that completed the injection
+ * @param end the operation that began the removal, or the last one of the history if the fault was never removed
  */
 public record FaultWindow(Mop.Fault fault, Op start, Op injected, Op end) {
-    /** The injected faults, in order. A kill outside any fault is a fault that lasts until the node's start. */
+    /** The injected faults, in order. A kill outside any fault counts as a fault until the node restarts. */
     static List<FaultWindow> of(List<Op> ops) {
         List<FaultWindow> windows = new ArrayList<>();
         Map<Mop, Op> invoked = new HashMap<>();

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The read of all partitions after healing.
+ * The read of all partitions from start to end, after all faults have been removed.
  *
  * @param process the process whose polls make up the read
  * @param beganAt the idx of that process's first operation

@@ -37,7 +37,7 @@ public final class GroupPartitionRules {
         positions.remove(member);
     }
 
-    /** The member may have been removed from now on. It can still receive records until it learns of that. */
+    /** Marks the member as possibly evicted from the group. It may still read records until it finds out. */
     void mayBeRemoved(String member) {
         unconfirmed.add(member);
         if (member.equals(owner)) {

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
 /**
  * Applies {@link GroupPartitionRules} to each group and partition of a history.
  *
- * <p>A removed member learns of its removal late. So unless it revokes a partition gracefully, it counts as the owner
- * only until it invokes its last accepted commit. Commits are ordered by invocation: an accepted one must take effect
- * before the next assignment.
+ * <p>An evicted member learns of its eviction late. Unless it revokes a partition gracefully, it therefore counts as
+ * the owner only until it sends its last accepted commit. Commits are ordered by send time, because the response can
+ * arrive after the partition has been assigned to the next member.
  */
 final class Groups {
     /** The part of an operation that concerns one partition. */
@@ -31,7 +31,7 @@ final class Groups {
     }
 
     private final Set<Long> acceptedCommits = new HashSet<>();
-    /** The assignments and commits after which a member is no longer known to be the owner. */
+    /** The idx of each assignment or commit that is the last evidence that its member owned the partition. */
     private final Set<Long> lastProofs = new HashSet<>();
 
     private final Set<Long> resumeOffsets = new HashSet<>(Set.of(0L));

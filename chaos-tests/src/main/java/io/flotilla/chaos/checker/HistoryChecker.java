@@ -7,7 +7,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** Runs all checks on a history, in O(n log n) time. Stateless. */
+/** Runs all checks on a history. Stateless. */
 public final class HistoryChecker {
     private HistoryChecker() {}
 

@@ -124,7 +124,6 @@ final class IndexedHistory {
         return Collections.unmodifiableList(reportedEnds);
     }
 
-    /** The final read after healing; empty if the history has none. */
     Optional<FinalRead> finalRead() {
         return finalRead;
     }
@@ -134,7 +133,7 @@ final class IndexedHistory {
         return expectation;
     }
 
-    /** Empty if the operation's process declared none. */
+    /** The workload of the operation's process; empty if the process declared none. */
     Optional<Workload> workload(Op op) {
         return Optional.ofNullable(workloads.get(op.process()));
     }
@@ -144,7 +143,7 @@ final class IndexedHistory {
         return new TreeSet<>(workloads.values());
     }
 
-    /** Excludes the hasty senders, which are meant to time out. */
+    /** Excludes the errors of {@link Workload#HASTY} producers, which are configured to time out. */
     List<Op> clientErrors() {
         return ops(Act.ERROR).stream()
                 .filter(op -> workloads.get(op.process()) != Workload.HASTY)

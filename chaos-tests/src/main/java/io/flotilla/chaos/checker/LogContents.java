@@ -25,7 +25,7 @@ final class LogContents {
             }
         });
         partition.offsets().forEach((value, offsets) -> {
-            // The retry of a record that was read and then lost gets a second offset, but is stored only once.
+            // A record that is read, lost and then resent is seen at two offsets, although the log holds it once.
             if (offsets.size() > 1 && (!lossExpected || partition.wasFinallyDuplicated(value))) {
                 findings.add(
                         AnomalyKind.DUPLICATE,

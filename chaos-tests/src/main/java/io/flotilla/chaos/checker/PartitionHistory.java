@@ -27,7 +27,7 @@ final class PartitionHistory {
 
     private final Map<Long, NavigableSet<Long>> offsets = new TreeMap<>();
     private final Map<Long, Long> firstReadAt = new TreeMap<>();
-    /** By value, the operations that first showed it at each of its offsets. */
+    /** For each value, the idx of the first acknowledgement or read at each offset where it was seen. */
     private final Map<Long, List<Long>> placedBy = new HashMap<>();
 
     private final Set<Long> finallyDuplicated = new TreeSet<>();
@@ -84,7 +84,7 @@ final class PartitionHistory {
         knownOffsets = null;
     }
 
-    /** The operations that sent the values, first read them, or showed them at a new offset. */
+    /** The idx of the operations that sent the values, first read them, or first saw them at another offset. */
     List<Long> opsOf(Collection<Long> values) {
         List<Long> ops = new ArrayList<>();
         for (long value : values) {
@@ -98,7 +98,7 @@ final class PartitionHistory {
         return ops;
     }
 
-    /** The operations on the values at an offset, followed by {@code further}. */
+    /** Returns {@link #opsOf} the values seen at the offset, followed by {@code further}. */
     List<Long> opsAt(long offset, List<Long> further) {
         return Stream.concat(
                         opsOf(log.getOrDefault(offset, Collections.emptyNavigableSet())).stream(), further.stream())
@@ -169,12 +169,12 @@ final class PartitionHistory {
         return Math.max(highestAcked, highestRead) + 1;
     }
 
-    /** The maximum log start offset, which is that of the first known record. */
+    /** The highest valid log start offset: the lowest offset that any client has seen a record at. */
     long maxStart() {
         return log.isEmpty() ? Long.MAX_VALUE : log.firstKey();
     }
 
-    /** The number of known records below the offset. Unlike offsets, these indexes have no gaps. */
+    /** The number of lower offsets at which a record was seen. Unlike offsets, these indexes have no gaps. */
     int indexOf(long offset) {
         long[] known = knownOffsets;
         if (known == null) {

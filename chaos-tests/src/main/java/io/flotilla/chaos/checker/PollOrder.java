@@ -12,7 +12,7 @@ import java.util.TreeMap;
 final class PollOrder {
     private final IndexedHistory history;
     private final Findings findings;
-    /** By process and partition, the index among known records of the one that must come next. */
+    /** By process and partition, the {@link PartitionHistory#indexOf index} of the record that must be read next. */
     private final Map<Integer, Map<String, Integer>> nextIndexes = new TreeMap<>();
 
     private final Map<Integer, Map<String, Long>> lastPolls = new TreeMap<>();

@@ -18,7 +18,7 @@ import java.util.TreeMap;
 final class ReplicaContents {
     private ReplicaContents() {}
 
-    /** Reports nothing if the history has no digests, which {@link Vacuity} rejects. */
+    /** Reports nothing for a history without digests; {@link Vacuity} rejects such a history. */
     static void check(IndexedHistory history, Findings findings) {
         Map<String, List<Mop.Digest>> digests = new TreeMap<>();
         history.partitions().forEach(partition -> digests.put(partition.key(), new ArrayList<>()));

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A fault lasts from its injection until every replica is in sync again.
  */
 public final class Statistics {
-    /** The longest time without an acknowledgement of one partition. */
+    /** The time between two consecutive acknowledgements on one partition. */
     public record Gap(String key, long nanos, long beganNanos) {}
 
     private long acked;

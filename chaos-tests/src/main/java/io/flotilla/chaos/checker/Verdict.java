@@ -13,9 +13,9 @@ import java.util.StringJoiner;
 /**
  * The result of checking a history.
  *
- * @param counts the number of anomalies of each kind that is not legal
- * @param expected the same for the loss that the scenario expects; these do not fail the run
- * @param examples the first few of each kind
+ * @param counts by kind, the number of anomalies that fail the run
+ * @param expected by kind, the number of anomalies that result from a loss that the scenario expects
+ * @param examples the first few anomalies of each kind
  */
 public record Verdict(
         Map<AnomalyKind, Integer> counts,
@@ -67,7 +67,7 @@ public record Verdict(
                 : String.format(Locale.ROOT, "HOLDS: %,d records lost, as the scenario expects", lost);
     }
 
-    /** Compares the longest write outage under a survivable fault with the target. */
+    /** Compares the longest write outage under a survivable fault with {@link Availability#TARGET_NANOS}. */
     public String target() {
         OptionalLong longest = availability.faults().stream()
                 .filter(window -> window.fault().survivable())

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Combined nodes in containers, numbered from 1, on a private network. Closing it removes the containers and their
- * data; so does SIGINT or SIGTERM.
+ * Nodes that are both broker and controller, numbered from 1, in containers on a private network. Closing the cluster
+ * removes the containers and their data; so does SIGINT or SIGTERM.
  */
 public final class ContainerCluster implements AutoCloseable {
     private final PrivateNetwork network = PrivateNetwork.create();
@@ -89,7 +89,7 @@ public final class ContainerCluster implements AutoCloseable {
         return driver;
     }
 
-    /** Passes the name and output of each container. */
+    /** Calls the action with the name and the output of each container. */
     public void forEachLog(BiConsumer<String, String> action) {
         nodes.forEach(node -> action.accept(ContainerNode.name(node.id()), node.log()));
         if (driver != null) {

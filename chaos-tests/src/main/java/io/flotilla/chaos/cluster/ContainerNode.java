@@ -132,7 +132,7 @@ public final class ContainerNode {
         return Objects.requireNonNull(disk, "the cluster was started without loop disks");
     }
 
-    /** Valid until the node exits. */
+    /** The returned firewall is valid only until the node's process exits. */
     public Firewall firewall() {
         return new Firewall(Objects.requireNonNull(state().getPidLong()));
     }
@@ -202,7 +202,7 @@ public final class ContainerNode {
         return container().getDockerClient();
     }
 
-    /** Returns the output of all its runs. */
+    /** Returns the node's output, across all restarts and upgrades. */
     public String log() {
         return containers.stream()
                 .filter(container -> container.getContainerId() != null)

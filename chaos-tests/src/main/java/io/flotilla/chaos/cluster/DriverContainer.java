@@ -24,7 +24,7 @@ public final class DriverContainer implements AutoCloseable {
     private static final String STOP_FILE = "/var/lib/flotilla/end";
     private static final String JAR = "/opt/flotilla/workload.jar";
 
-    /** Bypasses the chaos command, whose other subcommands do not link against a released image's jars. */
+    /** Runs WorkloadCommand directly: the other chaos subcommands do not link against an earlier release's jars. */
     private static final List<String> JAVA = List.of(
             "java",
             "-Xmx1g",
@@ -83,7 +83,7 @@ public final class DriverContainer implements AutoCloseable {
     /** Starts the load and waits until records are acknowledged. */
     public void start() throws IOException {
         Files.write(history, new byte[0]);
-        // The container's user needs write permission only to open the file.
+        // The file is world-writable only until the container, which runs as another user, has opened it.
         Files.setPosixFilePermissions(history, PosixFilePermissions.fromString("rw-rw-rw-"));
         try {
             container.start();

@@ -19,7 +19,7 @@ final class FakeTime {
 
     private FakeTime() {}
 
-    /** The host's copy. It fits the image, whose base is built from the host's Debian release. */
+    /** The host's libfaketime. It also works in the image, which is built from the host's Debian release. */
     static Optional<Path> library() {
         try (Stream<Path> architectures = Files.list(Path.of("/usr/lib"))) {
             return architectures
@@ -40,7 +40,7 @@ final class FakeTime {
                         "FAKETIME_TIMESTAMP_FILE", OFFSET_FILE,
                         "FAKETIME_CACHE_DURATION", "1",
                         "FAKETIME_DONT_FAKE_MONOTONIC", "1",
-                        // With this workaround on, the JVM's timed waits return at once.
+                        // If enabled, this libfaketime workaround makes the JVM's timed waits return at once.
                         "FAKETIME_FORCE_MONOTONIC_FIX", "0"));
     }
 

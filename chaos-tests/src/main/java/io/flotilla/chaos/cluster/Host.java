@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 final class Host {
     private Host() {}
 
-    /** Returns the command's output, or throws it in an IllegalStateException if the command fails. */
+    /** Returns the command's output. If the command fails, throws an IllegalStateException with that output. */
     static String run(String... command) {
         try {
             Process process =

@@ -15,7 +15,7 @@ public final class LoopDisk implements AutoCloseable {
     /** {@code chaos.sh clean} uses the same path. */
     private static final Path HOME = Path.of("/var/lib/flotilla-chaos");
 
-    /** Thaws when its input closes, which also happens if this JVM is killed. */
+    /** A script that freezes the file system until its stdin closes, which also happens if this JVM is killed. */
     private static final String FREEZER =
             "trap '' HUP INT TERM PIPE; fsfreeze --freeze . || exit; echo frozen; read _; fsfreeze --unfreeze .";
 
@@ -30,7 +30,7 @@ public final class LoopDisk implements AutoCloseable {
         this.mount = directory.resolve("mount");
     }
 
-    /** Creates and mounts a disk that the image's user owns. The caller closes it. */
+    /** Creates and mounts a disk that is owned by the user that the node runs as. The caller closes it. */
     static LoopDisk create() throws IOException {
         LoopDisk disk = new LoopDisk(
                 Files.createTempDirectory(Files.createDirectories(HOME).toRealPath(), "disk-"));

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Sets a node's wall clock a year ahead for 15 s. The node must report that it has paused expiry, and later that it has
- * resumed; the final read finds any record that it deleted.
+ * Sets a node's wall clock a year ahead for 15 s. The node must report that it has paused time-based expiry, and later
+ * that it has resumed. The final read detects any record that it wrongly deleted.
  */
 public record ClockJump(Target target) implements Fault {
     /** Makes sure that retention runs during the fault. */

@@ -48,7 +48,7 @@ public record Corruption() implements Fault {
                 () -> {});
     }
 
-    /** An error that reaches the application aborts the run. */
+    /** Consumes the offsets [from, to). An exception from the consumer aborts the run. */
     private static void reread(Nemesis nemesis, TopicPartition partition, long from, long to)
             throws IOException, InterruptedException {
         try (Consumer consumer = new Consumer(

@@ -31,7 +31,7 @@ public final class Health {
     }
 
     /**
-     * Also waits until restarted nodes have registered again, since a cluster looks healthy until it notices an exit.
+     * Also waits until restarted nodes have registered again. Until then, the metadata may predate their exit.
      *
      * @param epochsBefore their broker epochs before the restart
      */

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Polls the partition leaders and the active controller on its own thread, and records each change in the history. */
 public final class LeaderWatch implements AutoCloseable {
-    /** The process number of its operations in the history. */
+    /** The process number under which leader changes are recorded in the history. */
     public static final int WATCHER = -2;
 
     private static final int POLL_INTERVAL_MS = 100;

@@ -25,10 +25,10 @@ import java.util.stream.Collectors;
 
 /** Injects faults one at a time, records them in the history, and waits for the cluster's reaction. Not thread-safe. */
 public final class Nemesis {
-    /** The process number of its operations in the history. */
+    /** The process number under which faults are recorded in the history. */
     public static final int PROCESS = -1;
 
-    /** Six times the 10 s target, so that only a lasting outage fails a run, not a slow host. */
+    /** Six times the 10 s failover target, so that only a lasting outage fails a run, not a slow host. */
     private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(60);
 
     private static final int POLL_MS = 100;
@@ -99,7 +99,7 @@ public final class Nemesis {
         return injections;
     }
 
-    /** Returns whether a fault has hit a request in flight. */
+    /** Returns whether any send has ended with an unknown outcome during a fault. */
     public boolean sawUnknownOutcome() {
         return sawUnknownOutcome;
     }
@@ -128,7 +128,7 @@ public final class Nemesis {
     }
 
     Victim find(Target target) throws InterruptedException {
-        // Retries must not shift the later draws from the seed.
+        // Use a separate generator, so that the number of retries does not affect later random choices.
         SplittableRandom draws = random.split();
         return new VictimSearch(() -> target.find(scene.admin(), scene.topic(), draws), () -> TimeUnit.SECONDS.sleep(1))
                 .find();
@@ -163,7 +163,7 @@ public final class Nemesis {
         out.flush();
     }
 
-    /** Holds a fault until the workloads resume, and checks again later, since some faults take effect with a delay. */
+    /** Waits for progress, pauses, and waits for progress again, because some faults take effect with a delay. */
     void awaitFailover() throws IOException, InterruptedException {
         awaitProgress();
         pause(2_000, 4_000);
@@ -176,7 +176,7 @@ public final class Nemesis {
         await(progress::stalled);
     }
 
-    /** A timeout is recorded as an outage, not thrown, so that the run still heals and checks its history. */
+    /** Polls the condition. A timeout sets {@link #outage} instead of throwing, so the run still ends normally. */
     void await(Condition condition) throws IOException, InterruptedException {
         long beganNanos = clock.nanos();
         while (outage.isEmpty()) {

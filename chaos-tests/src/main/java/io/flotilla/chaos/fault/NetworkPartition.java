@@ -18,7 +18,7 @@ public record NetworkPartition(Target target, Shape shape) implements Fault {
 
     /** Which traffic is dropped. */
     public enum Shape {
-        /** Everything, including that of clients. */
+        /** All traffic, including client traffic. */
         FULL,
         /** Everything to and from the other nodes. Clients still reach the node. */
         PEERS,

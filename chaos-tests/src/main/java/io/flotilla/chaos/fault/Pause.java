@@ -4,7 +4,7 @@ import io.flotilla.chaos.cluster.ContainerNode;
 import io.flotilla.chaos.fault.Target.Victim;
 import java.io.IOException;
 
-/** Suspends a node, like a long GC pause. It wakes up with roles that have moved to other nodes. */
+/** Suspends a node, like a long GC pause. When it resumes, other nodes have taken over its roles. */
 public record Pause(Target target) implements Fault {
     @Override
     public void run(Nemesis nemesis) throws IOException, InterruptedException {

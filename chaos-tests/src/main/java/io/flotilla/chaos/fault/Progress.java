@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** Tracks whether every workload has written or read a new record on every partition since a mark. Not thread-safe. */
+/** Tracks whether each workload has written or read a record on each partition since {@link #mark}. Not thread-safe. */
 final class Progress {
-    /** The history does not record the exit of a consumer, so one that stops polling for this long is gone. */
+    /** A consumer that has not polled for this long counts as closed, because the history does not record a close. */
     private static final long RETIRED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final List<String> partitions;
@@ -121,7 +121,7 @@ final class Progress {
         return firstWritten.containsKey(flow) || isNew(flow.partition(), lastConsumed.getOrDefault(flow, -1L));
     }
 
-    /** A working client must not hide a stuck one of the same workload. */
+    /** Checks one client, because the progress of other clients of its workload would hide that it is stuck. */
     private boolean isStuck(Client client) {
         boolean waiting = client.lastOp.type() == OpType.INVOKE;
         if (client.lastOp.f() == Act.SEND) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** Draws a fault and its target from the seed for each injection. */
+/** Picks a random fault and target for each injection, determined by the run's seed. */
 public record RandomMix() implements Fault {
     @Override
     public void run(Nemesis nemesis) throws IOException, InterruptedException {

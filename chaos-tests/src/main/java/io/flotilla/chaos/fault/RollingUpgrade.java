@@ -4,7 +4,7 @@ import io.flotilla.chaos.history.Mop;
 import io.flotilla.client.Admin;
 import java.io.IOException;
 
-/** Moves each node in turn from the last release to the image under test, then raises the feature level. */
+/** Upgrades each node in turn from the last release to the image under test, then raises the feature level. */
 public record RollingUpgrade() implements Fault {
     /** Built by {@code scripts/build-release.sh --image}. */
     public static final String RELEASE_IMAGE = "flotilla:release";

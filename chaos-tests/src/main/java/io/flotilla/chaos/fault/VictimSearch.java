@@ -11,7 +11,7 @@ final class VictimSearch {
     private final Supplier<Victim> target;
     private final Pause pause;
 
-    /** @param target returns a victim without a valid node id while no node has the role */
+    /** @param target looks up the node that has the role; the node id is not positive while there is none */
     VictimSearch(Supplier<Victim> target, Pause pause) {
         this.target = target;
         this.pause = pause;
@@ -22,7 +22,7 @@ final class VictimSearch {
         void take() throws InterruptedException;
     }
 
-    /** @throws IllegalStateException with the last result, if no attempt found a node */
+    /** @throws IllegalStateException if no attempt found a node; the message includes the last result */
     Victim find() throws InterruptedException {
         String last = "";
         for (int attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {

@@ -74,7 +74,7 @@ public sealed interface Mop {
     }
 
     /**
-     * An injected fault. Its start and its end carry equal values.
+     * An injected fault. Its FAULT and FAULT_END operations carry equal records, which is how they are matched.
      *
      * @param survivable whether every partition must accept writes and serve reads again while the fault lasts
      */
@@ -96,14 +96,14 @@ public sealed interface Mop {
         UNKNOWN_OUTCOMES_OPTIONAL,
         /** Every client error is an anomaly, except in {@link Workload#HASTY}. */
         NO_CLIENT_ERRORS,
-        /** Acknowledged records must be lost. The loss and its consequences are reported but do not fail the run. */
+        /** The run must lose some records. The loss and its consequences are reported but do not fail the run. */
         LOSS_EXPECTED
     }
 
     /**
      * What a scenario requires of a run.
      *
-     * @param replicas of each partition, exactly
+     * @param replicas the exact number of replicas of each partition
      * @param kills minimum number of completed KILL operations
      * @param partitionLeaderChanges minimum, summed over all partitions
      * @param controllerChanges minimum

@@ -25,7 +25,7 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         GROUP_ASSIGN,
         /** A group member gives up partitions: OK if it owned them until now, INFO if it may have lost them earlier. */
         GROUP_REVOKE,
-        /** A group member commits offsets. Several commits of a Consume stream can be outstanding beside its polls. */
+        /** A group member commits offsets. A Consume stream can have several commits in flight while it polls. */
         COMMIT,
         /** A client requests the partitions' end offsets. */
         END_OFFSETS,
@@ -37,11 +37,11 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         CLIENT,
         /** A client reported an error to the application. */
         ERROR,
-        /** A fault is injected. It is in effect from OK; FAIL means that it could not be injected. */
+        /** A fault is injected. It is in effect once this completes with OK; FAIL means that the injection failed. */
         FAULT,
-        /** A fault is removed. It is in effect until INVOKE. */
+        /** A fault is removed. It counts as in effect only until this operation is invoked. */
         FAULT_END,
-        /** Outside a FAULT, a kill is a fault of its own that lasts until START. */
+        /** A node is killed. Outside a FAULT, this counts as a separate fault that lasts until the node's START. */
         KILL,
         START,
         /** Every broker serves and every replica is in sync again. */

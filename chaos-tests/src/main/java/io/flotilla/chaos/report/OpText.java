@@ -13,7 +13,8 @@ final class OpText {
     private OpText() {}
 
     /**
-     * A poll can hold thousands of records, so this prefers the partition and the numbers that {@code subject} names.
+     * Describes at most six micro-operations, preferring those whose partition and offset are mentioned in
+     * {@code subject}. A poll can hold thousands.
      */
     static String of(Op op, String subject) {
         List<String> words = List.of(subject.split("[^\\w.-]+", -1));

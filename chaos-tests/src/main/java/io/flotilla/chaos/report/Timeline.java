@@ -194,7 +194,7 @@ final class Timeline {
             y += ROW;
             label(y + 9, lane.workload().toString());
             bar(LEFT, LEFT + WIDTH, y + 1, ROW - 3, "#d3ecd9", "");
-            // Merging by pixel bounds the number of bars.
+            // Merge stalls that cover the same pixels, to limit the number of bars.
             BitSet stalled = new BitSet();
             availability
                     .stalls(lane)

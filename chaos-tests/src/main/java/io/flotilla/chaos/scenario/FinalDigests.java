@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Records the replicas' digests at the end of a run, whether or not they agree. Not thread-safe. */
 final class FinalDigests {
-    /** A high watermark reaches followers a little later than the leader. */
+    /** How long to wait for agreement: followers learn the high watermark a little later than the leader. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final int POLL_INTERVAL_MS = 250;
@@ -36,7 +36,7 @@ final class FinalDigests {
         this.clock = clock;
     }
 
-    /** Retries until the replicas agree or the timeout expires. Records the last result, or FAIL without one. */
+    /** Retries until the replicas agree or the timeout expires. Records the last digests, or FAIL if there are none. */
     void write(HistoryWriter history, PrintWriter out) throws InterruptedException {
         ReplicaAgreement last = await(out);
         history.write(

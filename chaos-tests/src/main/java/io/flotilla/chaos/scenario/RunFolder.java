@@ -40,7 +40,7 @@ final class RunFolder {
         return folder.resolve("faults.jsonl");
     }
 
-    /** Prints a failure instead of throwing it, so that it hides neither the other files nor the run's own failure. */
+    /** Writes a file. Only prints a failure, so that other files are still saved and the run's error is not masked. */
     void keep(Path file, FileAction action) {
         try {
             action.write(file);

@@ -26,7 +26,7 @@ public record RunSettings(String image, long seed, double minutes, String acks, 
         }
     }
 
-    /** A run with fewer faults is vacuous: 2.5 per minute, at least 1 and at most 5. */
+    /** The number of faults that a run must inject: 2.5 per minute, but at least 1 and at most 5. */
     int minFaults() {
         return (int) Math.max(1, Math.min(5, Math.floor(minutes * 2.5)));
     }

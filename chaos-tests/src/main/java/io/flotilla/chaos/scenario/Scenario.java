@@ -122,8 +122,8 @@ public enum Scenario {
     }
 
     /**
-     * Returns the requirements for a run with at least this many faults. One in three may leave leadership unchanged,
-     * because a role can move between the choice of a node and the fault.
+     * Returns the requirements for a run with at least this many faults. One fault in three may leave leadership
+     * unchanged, because a role can move between the choice of a node and the fault.
      */
     public Mop.Expectation expectation(int replicas, int faults) {
         int moves = faults - faults / 3;
@@ -143,7 +143,7 @@ public enum Scenario {
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_CLIENT_ERRORS);
             case ROLLING_RESTART, ROLLING_UPGRADE ->
                 atLeast(replicas, replicas, PARTITIONS, 1, Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_CLIENT_ERRORS);
-            // One move per role is tolerated, since the first node to stall cannot know that the others will.
+            // Allow one change per partition and of the controller: the first node to stall cannot know that all will.
             case SLOW_DISKS -> new Mop.Expectation(replicas, 0, 0, 0, faults, PARTITIONS, 1, Set.of());
         };
     }

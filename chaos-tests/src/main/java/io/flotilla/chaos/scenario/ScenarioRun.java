@@ -147,7 +147,7 @@ public final class ScenarioRun {
                 "--seed=" + settings.seed(),
                 "--acks=" + settings.acks()));
         if (scenario == Scenario.ROLLING_UPGRADE) {
-            // The release has no Publish or Consume API.
+            // The release that the upgrade starts from has no Publish or Consume API.
             arguments.add("--workloads=producer,consumer,reread,group");
         } else if (scenario == Scenario.KAFKA_CLIENTS || scenario == Scenario.KAFKA_KILL_LEADER) {
             arguments.add("--workloads=kafka_producer,kafka_group,consumer");
@@ -192,7 +192,7 @@ public final class ScenarioRun {
         }
     }
 
-    /** A fast failover can miss every request in flight, which would leave a short run vacuous. */
+    /** Whether to inject more faults: too few so far, or none has yet left a send with an unknown outcome. */
     private boolean needsMore(Nemesis nemesis) {
         boolean hit = nemesis.sawUnknownOutcome() || expectation().rules().contains(Rule.UNKNOWN_OUTCOMES_OPTIONAL);
         return nemesis.injections() < minFaults() + (hit ? 0 : MAX_EXTRA_FAULTS);

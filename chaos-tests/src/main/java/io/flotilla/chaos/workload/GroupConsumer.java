@@ -37,7 +37,7 @@ final class GroupConsumer implements ConsumerRebalanceListener {
         this.consumer = consumer;
     }
 
-    /** Runs one member after another until the load ends. Without churn, only a failed poll replaces a member. */
+    /** Runs members in turn until the load ends. Each leaves after a failed poll or, with churn, 10 to 39 polls. */
     static void run(Load load, boolean churn, SplittableRandom random) {
         Map<String, String> config = Map.of(
                 "group.id", load.topic() + "-group", "enable.auto.commit", "false", "auto.offset.reset", "earliest");

@@ -25,7 +25,7 @@ final class GrpcBrokers implements AutoCloseable {
         }
     }
 
-    /** Any index is valid; consecutive ones select different brokers. */
+    /** Returns the channel at the index, modulo the number of brokers. */
     ManagedChannel channel(int index) {
         ManagedChannel channel = channels.get(Math.floorMod(index, channels.size()));
         // gRPC's reconnect backoff grows to minutes and would count as an outage.

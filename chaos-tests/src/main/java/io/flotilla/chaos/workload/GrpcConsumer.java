@@ -85,7 +85,7 @@ final class GrpcConsumer {
         }
     }
 
-    /** gRPC reports the end of a stream only after its responses are read; until then a write would block. */
+    /** Reads responses while the write is blocked: gRPC reports a closed stream only after all of them are read. */
     private void write(ConsumeRequest request) throws StatusException, InterruptedException {
         while (true) {
             try {

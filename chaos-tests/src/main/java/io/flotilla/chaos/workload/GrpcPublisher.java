@@ -59,7 +59,7 @@ final class GrpcPublisher implements Runnable {
     private void runProcess(int process, String token) {
         OpType last = OpType.OK;
         for (long sequence = 0; last == OpType.OK && !load.isEnding(); sequence++) {
-            // Without this, publishers would gather on the brokers that have not failed yet.
+            // Switch brokers periodically, or all publishers would end up on the brokers that have not failed yet.
             if (sequence % 50 == 0) {
                 broker = random.nextInt();
             }

@@ -120,7 +120,7 @@ final class KafkaWorkloads {
             load.rebalanced(process, OpType.OK, Act.GROUP_ASSIGN, converted(partitions));
         }
 
-        /** Without a commit here, it cannot know that it was still a member. */
+        /** Records INFO, because without a commit here the consumer cannot tell whether it was still a member. */
         @Override
         public void onPartitionsRevoked(Collection<org.apache.kafka.common.TopicPartition> partitions) {
             load.rebalanced(process, OpType.INFO, Act.GROUP_REVOKE, converted(partitions));

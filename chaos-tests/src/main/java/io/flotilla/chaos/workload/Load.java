@@ -79,7 +79,7 @@ final class Load {
         history.write(process, OpType.INFO, Act.ERROR, List.of(new Mop.Failure(message)));
     }
 
-    /** Adds every partition of the workload to {@link #awaited} until it next makes progress. */
+    /** Lists each partition in {@link #awaited} until the workload next makes progress on it. */
     void expectProgress(Workload workload) {
         partitions.forEach(partition -> awaited.add(workload + " " + partition));
     }
@@ -101,7 +101,7 @@ final class Load {
         return sends;
     }
 
-    /** Records the results of a send. The process must retire if this returns INFO. */
+    /** Records the results of a send. If this returns INFO, the caller must switch to a new process number. */
     OpType endSend(int process, Workload workload, List<Mop.Send> results) {
         List<Mop.Send> stored = results.stream()
                 .filter(send -> send.outcome() == SendOutcome.ACKED)
@@ -163,7 +163,7 @@ final class Load {
         readUpTo.merge(partition, offset, Math::max);
     }
 
-    /** After a log truncation the remembered offsets may be out of range. */
+    /** Resets {@link #readEnd} to 0, because after a log truncation the remembered offsets may be out of range. */
     void forgetReadEnds() {
         readUpTo.clear();
     }

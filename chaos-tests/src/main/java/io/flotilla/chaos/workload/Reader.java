@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Reads all partitions by assignment. Owned by one thread. */
+/** Reads all partitions with a manually assigned consumer, without a group. Owned by one thread. */
 final class Reader {
     private static final int POLLS_MIN = 50;
     private static final int POLLS_MAX = 200;

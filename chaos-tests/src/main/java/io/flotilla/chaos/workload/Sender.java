@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 final class Sender {
     private static final int BURST_MAX = 6;
     private static final int PAUSE_MS_MAX = 200;
-    /** With acks=1 a record is at risk only until it is replicated, so exposing a loss takes a denser load. */
+    /** Shorter, because with acks=1 a fault loses a record only in the brief time before it is replicated. */
     private static final int ACKS_1_PAUSE_MS_MAX = 20;
 
     private final Load load;

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
         description = "Send to and read from a topic until a file appears, then read everything; write a history.",
         mixinStandardHelpOptions = true)
 public final class WorkloadCommand implements Callable<Integer> {
-    /** Printed once every workload has made progress; DriverContainer waits for it. */
+    /** Printed after the initial wait for progress, once a record is acknowledged. DriverContainer waits for it. */
     public static final String UNDER_WAY = "load is under way";
 
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);

@@ -49,7 +49,7 @@ class ReadBackTest {
     }
 
     @Test
-    void onlyTheOrderWithinAKeyCounts(@TempDir Path folder) throws IOException {
+    void onlyRecordsWithTheSameKeyCountAsReordered(@TempDir Path folder) throws IOException {
         TextLines text = text(folder);
         ReadBack readBack = new ReadBack(text.count());
         readBack.accept(text.line(1001).value());

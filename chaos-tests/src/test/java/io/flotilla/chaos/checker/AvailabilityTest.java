@@ -27,7 +27,7 @@ class AvailabilityTest {
         return producing().injects(PAUSE);
     }
 
-    /** Process 1 has a write acknowledged every 6 s. */
+    /** Injects a pause, during which process 1 has a write acknowledged after 6 s and another after 12 s. */
     private static HistoryBuilder failedOver(HistoryBuilder run) {
         return run.injects(PAUSE).waits(6).sent(1, 1, 1).waits(6).sent(1, 2, 2);
     }
@@ -45,14 +45,14 @@ class AvailabilityTest {
     }
 
     @Test
-    void theTargetIsPrintedButNotChecked() {
+    void outputReportsWhetherTheFailoverTargetWasMet() {
         assertThat(output(paused().waits(15).sent(1, 1, 1).removes(PAUSE)))
                 .contains("producer 15.0 s", "MISSED: writes stalled for up to 15.0 s");
         assertThat(output(failedOver(producing()).removes(PAUSE))).contains("met: writes stalled for up to 6.0 s");
     }
 
     @Test
-    void aSuccessBeforeTheFaultTakesEffectIsNoRecovery() {
+    void aWriteJustAfterTheInjectionDoesNotHideALaterStall() {
         assertThat(paused().sent(1, 1, 1).waits(15).removes(PAUSE).anomalies()).containsOnly(AnomalyKind.UNAVAILABLE);
     }
 

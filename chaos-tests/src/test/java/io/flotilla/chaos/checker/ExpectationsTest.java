@@ -59,7 +59,7 @@ class ExpectationsTest {
     }
 
     @Test
-    void anExpectedLossIsReportedAndRequired() {
+    void scenarioThatExpectsALossPassesOnlyIfARecordIsLost() {
         assertThat(losesValue0(expecting()).anomalies()).contains(AnomalyKind.UNSEEN);
         HistoryBuilder lossy = losesValue0(expecting(Mop.Rule.LOSS_EXPECTED));
         assertThat(HistoryChecker.check(lossy.ops(), Set.of(AnomalyKind.VACUOUS))

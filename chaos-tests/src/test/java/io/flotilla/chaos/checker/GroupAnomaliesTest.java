@@ -54,7 +54,7 @@ class GroupAnomaliesTest {
     }
 
     @Test
-    void jumpWithinAnAssignmentIsASkipOrARewind() {
+    void offsetJumpWithoutARebalanceIsASkipOrARewind() {
         assertThat(group().polls(1, at(3, 3)).anomalies()).containsOnly(AnomalyKind.GROUP_SKIP);
         assertThat(group().polls(1, at(1, 1)).anomalies()).containsOnly(AnomalyKind.GROUP_REWIND);
         assertThat(group().polls(1, at(2, 2)).anomalies()).isEmpty();

@@ -76,7 +76,7 @@ class HistoryCheckerTest {
     }
 
     @Test
-    void readOfTheRejectedRecordOfAMixedSendIsAnAbortedRead() {
+    void readOfTheRejectedRecordOfAPartlyRejectedSendIsAnAbortedRead() {
         HistoryBuilder history = new HistoryBuilder().sends(1, 10, 11);
         history.add(
                 1,
@@ -159,7 +159,7 @@ class HistoryCheckerTest {
     }
 
     @Test
-    void finalReadThatReachesTheEndWithoutTheTailLeavesItUnseen() {
+    void missingLastRecordIsUnseenEvenIfTheFinalReadReportsTheEndOffset() {
         HistoryBuilder history =
                 new HistoryBuilder().sent(1, 10, 0).sent(1, 11, 1).polls(3, at(0, 10), at(1, 11));
         assertThat(history.polls(9, at(0, 10)).finishes(9, 2).anomalies()).containsExactly(AnomalyKind.UNSEEN);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class VacuityTest {
     private static final int ENOUGH = 100;
 
-    /** A run up to healing that meets all requirements, except possibly the number of sends during its fault. */
+    /** A history that ends before the final read. It is valid so far if enough sends succeed during its fault. */
     private static HistoryBuilder run(int sendsDuringFault) {
         HistoryBuilder run = killsLeader(new HistoryBuilder().expects(1, 1, 0));
         return sends(run, sendsDuringFault)
@@ -145,7 +145,7 @@ class VacuityTest {
     }
 
     @Test
-    void infoOperationWithoutAnUnknownRecordDoesNotCount() {
+    void infoSendWhoseRecordsWereAllRejectedIsNotAnUnknownOutcome() {
         HistoryBuilder run = sends(killsLeader(new HistoryBuilder().expects(1, 1, 0)), ENOUGH)
                 .sends(2, 1_000);
         run.add(2, OpType.INFO, Act.SEND, Mop.Send.notApplied(HistoryBuilder.KEY, 1_000))

@@ -69,7 +69,7 @@ class HtmlReportTest {
     }
 
     @Test
-    void checkReportsAHistoryInTheReleasedFormat() throws IOException {
+    void checkCommandWritesAReportForAHistoryInTheReleasedFormat() throws IOException {
         Path history = Files.writeString(folder.resolve("history.jsonl"), """
                 {"idx":0,"process":-1,"type":"info","f":"expect","mops":[["expectation",3,1,0,0]],"tNanos":0}
                 {"idx":1,"process":1,"type":"invoke","f":"send","mops":[["send","t-0",7]],"tNanos":1}

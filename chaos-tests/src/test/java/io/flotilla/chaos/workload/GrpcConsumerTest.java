@@ -73,7 +73,7 @@ class GrpcConsumerTest {
                 .build();
     }
 
-    /** The history reads the clock once per operation: the client declaration, the poll, then the commit. */
+    /** Runs beforeFirstAck when the history timestamps its third operation, which is the first commit. */
     private final class OpCounter implements Clock {
         private long ops;
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class ArchitectureTest {
     private static final JavaClasses CLASSES = Reactor.mainClasses();
 
-    /** The packages of ARCHITECTURE.md. A rule about an empty package would pass vacuously. */
+    /** Packages that must contain classes, because a rule about an empty package would pass vacuously. */
     private static final List<String> EXPECTED = List.of(
             "io.flotilla.proto.v1",
             "io.flotilla.proto.internal.v1",
@@ -75,7 +75,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void everyModuleHasAnArtifactToScan() {
+    void parentPomListsEveryExpectedModule() {
         assertThat(Reactor.modules())
                 .extracting(Path::getFileName)
                 .extracting(Path::toString)
@@ -109,7 +109,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void kafkasClassesStayInOneModule() {
+    void onlyTheKafkaModuleAndLoadGeneratorsImportKafkaClasses() {
         ImportRules.KAFKA_IN_ONE_MODULE.check(CLASSES);
     }
 
@@ -139,27 +139,27 @@ class ArchitectureTest {
     }
 
     @Test
-    void coordinatorRuntimeImportsNoFeature() {
+    void coordinatorRuntimeImportsNoSpecificCoordinator() {
         ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE.check(CLASSES);
     }
 
     @Test
-    void filesStayBehindTheDiskPort() {
+    void onlyTheDiskImplementationAndListedPackagesAccessFiles() {
         ImportRules.FILES_BEHIND_THE_DISK_PORT.check(CLASSES);
     }
 
     @Test
-    void threadsComeFromWiring() {
+    void onlyWiringClassesAndApplicationsCreateThreads() {
         ImportRules.THREADS_FROM_WIRING.check(CLASSES);
     }
 
     @Test
-    void timeComesFromTheClockPort() {
+    void onlySystemClockReadsTheMachinesClock() {
         ImportRules.TIME_FROM_THE_CLOCK_PORT.check(CLASSES);
     }
 
     @Test
-    void generatedTypesStayOutOfStateAndLogs() {
+    void metadataIsrAndLogClassesImportNoProtobufTypes() {
         ImportRules.GENERATED_TYPES_STAY_OUT.check(CLASSES);
     }
 

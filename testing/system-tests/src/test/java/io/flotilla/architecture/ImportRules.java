@@ -15,7 +15,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The dependency rules. Each names the allowed places in its predicate and has no other exception. */
+/** The dependency rules. Each rule lists all of its exceptions in its own predicate. */
 final class ImportRules {
     private static final Set<String> FILE_CLASSES =
             Set.of("File", "FileInputStream", "FileOutputStream", "FileReader", "FileWriter", "RandomAccessFile");
@@ -138,7 +138,7 @@ final class ImportRules {
             .haveFullyQualifiedName("io.flotilla.broker.partition.Partition")
             .because("every client protocol must pass through broker.api");
 
-    /** Lists what the runtime may use, so that the rule also covers features that do not exist yet. */
+    /** An allowlist, so that the runtime cannot import a coordinator that is added later either. */
     static final ArchRule COORDINATOR_RUNTIME_KNOWS_NO_FEATURE = classes()
             .that()
             .resideInAPackage("io.flotilla.broker.coordinator.runtime..")

@@ -177,8 +177,8 @@ final class PurityRules {
     }
 
     /**
-     * Hash maps, and java.util's immutable sets and maps, whose order varies between JVM runs once they have two
-     * entries.
+     * Whether the call creates a hash collection, or an immutable set or map that can have two or more entries. Their
+     * iteration order can vary between JVM runs.
      */
     private static boolean losesOrder(JavaAccess<?> access) {
         String target = access.getTarget().getFullName();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Shows that each architecture rule rejects a violation and accepts its named exceptions. */
+/** Shows that each architecture rule rejects a violation, and that selected exceptions are accepted. */
 class RuleViolationsTest {
     private static final Pattern TYPE = Pattern.compile("package ([a-z.]+);.*?class (\\w+)");
 
@@ -53,7 +53,7 @@ class RuleViolationsTest {
     }
 
     @Test
-    void coordinatorRuntimeThatImportsAFeatureIsRejected() throws IOException {
+    void coordinatorRuntimeThatImportsASpecificCoordinatorIsRejected() throws IOException {
         assertRejected(
                 ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE,
                 "package io.flotilla.broker.queue; public class Queue {}",
@@ -139,7 +139,7 @@ class RuleViolationsTest {
                 "package io.flotilla.model.disk; class Disk { java.nio.channels.FileChannel channel; }",
                 "package io.flotilla.client; class Cache { Object open() { return new java.io.File(\"x\"); } }"
             })
-    void fileAccessOutsideTheDiskPortIsRejected(String source) throws IOException {
+    void fileAccessThatBypassesTheDiskInterfaceIsRejected(String source) throws IOException {
         assertRejected(ImportRules.FILES_BEHIND_THE_DISK_PORT, source);
     }
 

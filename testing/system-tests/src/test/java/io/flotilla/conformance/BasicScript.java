@@ -244,7 +244,7 @@ final class BasicScript extends KafkaScript {
                                         .toList()));
     }
 
-    /** Goes through every version of the classic protocol, with metadata larger than any array may be. */
+    /** Joins and leaves a classic group in every version, with metadata longer than the broker's array limit. */
     private void members() throws IOException {
         byte[] bytes = new byte[20_000];
         try (var socket = new KafkaSocket(bootstrap)) {

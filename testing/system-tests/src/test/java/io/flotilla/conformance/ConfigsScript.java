@@ -94,7 +94,7 @@ final class ConfigsScript extends KafkaScript {
                 .join();
     }
 
-    /** A second change marks when the broker has applied the first. */
+    /** Changes a config and records the result, once a later change to segment.ms shows that it was applied. */
     private void alter(String key, @Nullable String value, OpType operation) {
         record(operation + " " + key + "='" + value + "'", change(key, value, operation));
         String marker = Integer.toString(1_000_000 + changes++);

@@ -61,7 +61,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Every protocol reads the largest records that any protocol acknowledges, with the smallest memory budget. */
+/** The largest records that any protocol accepts can be read through all of them, with the minimum memory budget. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("slow")
 class CrossProtocolTest {
@@ -123,7 +123,7 @@ class CrossProtocolTest {
         "produce, 67108000, 0, 0",
         "produce, 1, 1, 20000000"
     })
-    void everyProtocolReadsWhatOneAcknowledged(String writer, int valueBytes, int headers, int headerKeyBytes)
+    void everyProtocolReadsTheLargestRecords(String writer, int valueBytes, int headers, int headerKeyBytes)
             throws Exception {
         Shape large = new Shape(valueBytes, headers, headerKeyBytes);
         String topic = String.join("-", writer, "" + valueBytes, "" + headers);

@@ -42,7 +42,7 @@ final class FetchScript extends KafkaScript {
         transcript.add("450,000 bytes, batches: " + batches(fetch(450_000)));
         transcript.add("1 byte, batches: " + batches(fetch(1)));
 
-        // The first batch is exempt from the limits, and repaying it at this rate takes more than a day.
+        // The first batch is served despite the quota, and at 1 byte/s it uses up the quota for more than a day.
         setConsumerByteRate(1.0);
         try {
             Await.until("the quota applies", TIMEOUT, () -> fetch(50 * MIB).throttleTimeMs() > 0);

@@ -141,7 +141,7 @@ final class FetchSessionScript extends KafkaScript {
             step("by name", byName.add(topic, 0, 1));
             admin.deleteTopics(List.of(topic)).all().get();
             Await.until("the topic is gone", TIMEOUT, () -> byName.fetch().contains("UNKNOWN_TOPIC_OR_PARTITION"));
-            // Kafka's code depends on whether the session has ever resolved the id.
+            // Kafka's exact error code depends on whether the session has ever resolved the topic id.
             transcript.add("deleted, by id, fails: " + byId.fetch().contains("UNKNOWN_TOPIC"));
             step("deleted, by name", byName);
             create(topic);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** HTTP clients learn the outcome of their requests, with the memory budget of a 512 MiB heap. */
+/** Every HTTP request gets a response, under memory pressure and at shutdown. The budget fits a 512 MiB heap. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HttpResponsesTest {
@@ -40,7 +40,7 @@ class HttpResponsesTest {
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private static final int PUBLISHES = 60;
 
-    /** Both bodies have 1.3 MB. */
+    /** In both cases the request body is about 1.3 MB. */
     @ParameterizedTest
     @CsvSource({"records, 10000, 117, 0", "headers, 1, 0, 100000"})
     void everyConcurrentPublishGetsAResponse(String topic, int records, int valueBytes, int headers) throws Exception {
@@ -69,7 +69,7 @@ class HttpResponsesTest {
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void atShutdownAnOpenRequestGets503AndAnUnbufferedEventStreamAnError() throws Exception {
+    void shutdownFailsAnOpenRequestWith503AndEndsAnEventStreamWithAnErrorEvent() throws Exception {
         NODE.createTopic(new NewTopic("tailed", 1, 1));
         HttpResponse<Stream<String>> tail = CLIENT.send(
                 to("tailed/records").header("Accept", "text/event-stream").build(), BodyHandlers.ofLines());

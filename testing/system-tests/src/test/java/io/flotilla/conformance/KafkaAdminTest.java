@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Admin requests that need ACLs or several brokers, or whose results are Flotilla's own. */
+/** Admin requests that need ACLs or several brokers, or whose results are specific to Flotilla. */
 class KafkaAdminTest {
     @RegisterExtension
     static final InProcessCluster NODES = InProcessCluster.ofNodes(
@@ -74,7 +74,7 @@ class KafkaAdminTest {
     }
 
     @Test
-    void aStoppedBrokerIsListedOnlyOnRequest() throws Exception {
+    void aStoppedBrokerIsListedOnlyIfFencedBrokersAreRequested() throws Exception {
         var nodes = admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true))
                 .nodes()
                 .get();
@@ -84,7 +84,7 @@ class KafkaAdminTest {
     }
 
     @Test
-    void aCordonShowsInTheLogDirsAndTheDefaultReplicationFactor() throws Exception {
+    void cordonedLogDirsAreReportedAndLowerTheDefaultReplicationFactor() throws Exception {
         assertThat(defaultReplicationFactor()).isEqualTo("3");
         var cordon = new AlterConfigOp(new ConfigEntry("cordoned.log.dirs", "*"), AlterConfigOp.OpType.SET);
         admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, "2"), List.of(cordon)))
@@ -103,7 +103,7 @@ class KafkaAdminTest {
     }
 
     @Test
-    void aReassignmentCanDisallowAnotherReplicationFactor() throws Exception {
+    void reassignmentThatChangesTheReplicationFactorIsRejectedIfDisallowed() throws Exception {
         admin.createTopics(List.of(new NewTopic("single", Map.of(0, List.of(1)))))
                 .all()
                 .get();
@@ -124,7 +124,7 @@ class KafkaAdminTest {
     }
 
     @Test
-    void kafkaClientsManageManyAclsAndThoseOfTransactionalIds() throws Exception {
+    void kafkaClientsManageOverAThousandAclsIncludingTransactionalIdAcls() throws Exception {
         List<AclBinding> acls = IntStream.range(0, 1_001)
                 .mapToObj(i -> new AclBinding(
                         new ResourcePattern(

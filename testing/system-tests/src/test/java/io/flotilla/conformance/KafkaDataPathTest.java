@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Produce and Fetch where the result depends on Flotilla's own limits, so that no transcript of Kafka can show it. */
+/** Produce and Fetch results that depend on Flotilla's own limits, and so cannot be compared with Kafka's. */
 class KafkaDataPathTest {
     private static final int MIB = 1 << 20;
 
@@ -76,7 +76,7 @@ class KafkaDataPathTest {
     }
 
     @Test
-    void aResponseListsAThousandInvalidRecords() throws IOException {
+    void aResponseListsAtMostAThousandInvalidRecords() throws IOException {
         NODE.createTopic(new NewTopic("keyless", 1, 1).withConfigs(Map.of("cleanup.policy", "compact")));
         SimpleRecord[] records = Collections.nCopies(5_000, new SimpleRecord(1_000, null, new byte[1]))
                 .toArray(SimpleRecord[]::new);
@@ -87,10 +87,10 @@ class KafkaDataPathTest {
         assertThat(result.recordErrors().get(0).batchIndexErrorMessage()).contains("cleanup.policy=compact");
     }
 
-    /** The batches are too small for sendfile, and Fetch version 9 gets zstd decompressed. */
+    /** Both are sent from memory: the plain batches are too small for sendfile, and Fetch v9 cannot carry zstd. */
     @ParameterizedTest
     @EnumSource(names = {"NONE", "ZSTD"})
-    void aCappedResponseIsSharedByAllPartitions(CompressionType codec) throws IOException {
+    void sizeCapOfAnInMemoryResponseIsDividedAmongAllPartitions(CompressionType codec) throws IOException {
         String topic = "shared-" + codec;
         fill(topic, 5, 100, KafkaRequests.records(codec, 12_000));
 
@@ -123,8 +123,8 @@ class KafkaDataPathTest {
     }
 
     @Test
-    void partitionsTakeTurnsIfTheirBatchesExceedTheirShare() throws IOException {
-        // Fetch version 9 gets zstd decompressed, so the response is held in memory.
+    void partitionsAreServedRoundRobinIfTheirBatchesDoNotAllFitInOneResponse() throws IOException {
+        // The broker decompresses zstd for Fetch version 9, so the response is held in memory.
         fill("turns", 6, 2, KafkaRequests.records(CompressionType.ZSTD, 900_000));
         List<Integer> served = new ArrayList<>();
 
@@ -137,7 +137,7 @@ class KafkaDataPathTest {
     }
 
     @Test
-    void partitionsBeyondAFullResponseReportTheirOffsetsAndGetTheirTurn() throws IOException {
+    void partitionsThatDoNotFitInAResponseReportOffsetsAndAreServedByLaterFetches() throws IOException {
         int partitions = 8;
         fill("beyond", partitions, 1, KafkaRequests.records(CompressionType.NONE, 100_000));
         try (var client = new SessionClient(NODE.address(1), SessionClient.IDS_VERSION)) {
@@ -150,7 +150,7 @@ class KafkaDataPathTest {
     }
 
     @Test
-    void theClientsOwnLimitIsFilledInRequestOrder() throws IOException {
+    void fetchMaxBytesIsAllocatedToPartitionsInRequestOrder() throws IOException {
         fill("ordered", 3, 3, KafkaRequests.records(CompressionType.NONE, 100_000));
 
         for (int i = 0; i < 2; i++) {

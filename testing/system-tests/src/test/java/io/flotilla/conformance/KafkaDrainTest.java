@@ -34,7 +34,7 @@ class KafkaDrainTest {
     static final InProcessCluster CLUSTER = InProcessCluster.ofNodes(1);
 
     @Test
-    void aRejectedRequestDoesNotDropTheResponsesBeforeIt() throws IOException {
+    void earlierRequestsAreAnsweredBeforeAnInvalidFrameClosesTheConnection() throws IOException {
         CLUSTER.createTopic(new NewTopic("rejected", 1, 1));
         byte[] produce = KafkaSocket.frame(produce("rejected"), PRODUCE_VERSION, 1);
         try (KafkaSocket socket = CLUSTER.connect(1)) {
@@ -49,7 +49,7 @@ class KafkaDrainTest {
     }
 
     @Test
-    void aShutdownAcknowledgesEveryRecordThatItStores() throws IOException {
+    void everyRecordStoredDuringAShutdownIsAcknowledged() throws IOException {
         CLUSTER.createTopic(new NewTopic("busy", 1, 1));
         var acknowledged = new AtomicInteger();
         Map<String, Object> config = Map.of(

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The bytes that a Kafka consumer receives, from the segment file, from a buffer and from conversion. */
+/** The bytes that a Kafka consumer receives, whether sent with sendfile, copied to a buffer or converted. */
 class KafkaFetchBytesTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final int MIB = 1 << 20;
@@ -244,7 +244,7 @@ class KafkaFetchBytesTest {
                 () -> !segment.isBelow(NODE.home(1).toFile(), 4));
     }
 
-    /** Its response is several times larger than the sockets' buffers. */
+    /** Opens a connection that leaves a fetch response unread. The response far exceeds the socket buffers. */
     private KafkaSocket stalledReader() throws IOException {
         KafkaSocket reader = NODE.connect(1);
         reader.send(request(0, 2 * MIB), 12);
@@ -253,7 +253,7 @@ class KafkaFetchBytesTest {
     }
 
     private void remove(Removal removal) throws IOException {
-        produce(CompressionType.NONE, LARGE); // closes the segment, which is enough for retention and compaction
+        produce(CompressionType.NONE, LARGE); // rolls the segment, so retention or compaction can remove it
         if (removal == Removal.DELETE_RECORDS) {
             NODE.admin().deleteRecords(Map.of(new TopicPartition(topic, 0), 20L));
         } else if (removal == Removal.TOPIC_DELETION) {
@@ -296,7 +296,7 @@ class KafkaFetchBytesTest {
                 .resolve("00000000000000000000.log");
     }
 
-    /** One record of random bytes, so that the batch has about this size under every codec. */
+    /** Produces one record of random bytes, so that the batch has about this size with every codec. */
     private void produce(CompressionType codec, int valueBytes) throws IOException {
         byte[] value = new byte[valueBytes];
         random.nextBytes(value);

@@ -66,7 +66,7 @@ class KafkaFetchSessionTest {
 
     private static Admin admin;
 
-    /** Only its log shows whether Kafka's consumer still has its first session. */
+    /** This log is the only way to tell whether Kafka's consumer still uses its first session. */
     private final Logger handlerLogger = (Logger) LoggerFactory.getLogger(FetchSessionHandler.class);
 
     private final List<String> handlerLog = new CopyOnWriteArrayList<>();
@@ -201,7 +201,7 @@ class KafkaFetchSessionTest {
     }
 
     @Test
-    void anIdlePartitionFailsWhileItsAclIsRevoked() throws Exception {
+    void idlePartitionInASessionReturnsAnAuthorizationErrorWhileReadIsDenied() throws Exception {
         List<TopicPartition> all = create("revoked", 1);
         var topic = new ResourcePattern(ResourceType.TOPIC, "revoked", PatternType.LITERAL);
         var writeOnly = new AclBinding(
@@ -229,7 +229,7 @@ class KafkaFetchSessionTest {
         Await.until("the session is gone", TIMEOUT, () -> metric("fetch_sessions") == before);
     }
 
-    /** Empty partitions, which one broker leads and the other follows. */
+    /** Creates a topic whose partitions are all led by LEADER and replicated to FOLLOWER. */
     private static List<TopicPartition> create(String topic, int partitions) throws Exception {
         var replicas = IntStream.range(0, partitions)
                 .boxed()

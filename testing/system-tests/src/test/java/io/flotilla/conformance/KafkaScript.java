@@ -13,7 +13,7 @@ import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Requests for a single broker, whose transcript is the same on Kafka and on Flotilla. All scripts share the broker, so
+ * A sequence of requests whose results, the transcript, must be equal on Kafka and Flotilla. Scripts share a broker, so
  * each uses its own topic and group names. An instance runs once.
  */
 public abstract class KafkaScript {
@@ -47,7 +47,7 @@ public abstract class KafkaScript {
     /** Sends the requests and adds a line to the transcript for each result. */
     abstract void run() throws Exception;
 
-    /** Returns the transcript. */
+    /** Runs the script against the broker and returns the transcript. */
     public final List<String> runAgainst(String address) throws Exception {
         try (Admin client = Admin.create(Map.of("bootstrap.servers", address))) {
             bootstrap = address;
@@ -57,7 +57,7 @@ public abstract class KafkaScript {
         return transcript;
     }
 
-    /** The transcript of Kafka 4.3, which KafkaTranscriptTest records and checks. */
+    /** The file with the transcript of Kafka 4.3, which KafkaTranscriptTest records and checks. */
     public final Path recording() {
         return Path.of("src", "test", "resources", "kafka-transcripts", name + ".txt");
     }

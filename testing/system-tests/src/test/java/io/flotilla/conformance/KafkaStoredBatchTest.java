@@ -93,7 +93,7 @@ class KafkaStoredBatchTest {
     }
 
     @Test
-    void convertedBatchesKeepTheirPlaceAmongTheOthers() throws IOException {
+    void irregularBatchesAreConvertedToProtobufAndStoredInRequestOrder() throws IOException {
         NODE.createTopic(new NewTopic("irregular", 1, 1));
         ByteBuffer wrongOffsetDelta = batch(CompressionType.NONE, 1).put(KafkaBatch.HEADER_BYTES + 3, (byte) 14);
         Header[] headers = {new RecordHeader("kk", null)};
@@ -113,7 +113,7 @@ class KafkaStoredBatchTest {
     }
 
     @Test
-    void aWrongMaxTimestampIsCorrectedInBothHeaders() throws IOException {
+    void aWrongMaxTimestampIsCorrectedInTheEntryHeaderAndTheKafkaBatchHeader() throws IOException {
         NODE.createTopic(new NewTopic("max-timestamp", 1, 1));
 
         produce(

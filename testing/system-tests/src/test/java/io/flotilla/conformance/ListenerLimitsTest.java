@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Idle and silent connections neither exhaust descriptors nor lock out health probes and other nodes. */
+/** Connections that are idle or never send anything neither exhaust descriptors nor lock out probes and nodes. */
 @Tag("slow")
 class ListenerLimitsTest {
     @RegisterExtension
@@ -49,7 +49,7 @@ class ListenerLimitsTest {
     }
 
     @Test
-    void probesAreServedBesideAnyNumberOfIdleHttpConnections() throws IOException {
+    void healthProbesAreServedDespiteHundredsOfIdleHttpConnections() throws IOException {
         int port = Endpoint.parse(NODE.layout().http(1)).port();
         for (int i = 0; i < 400; i++) {
             assertThat(head(connect(port), i < 256 ? "/v1/openapi.yaml" : "/health/live"))
@@ -62,7 +62,7 @@ class ListenerLimitsTest {
     @ParameterizedTest
     @CsvSource({"INTERNAL, flotilla.v1.LogService/ListOffsets", "Raft, ratis.grpc.RaftServerProtocolService/requestVote"
     })
-    void silentConnectionsAreEvictedForNodesAndTimeOut(String listener, String method) throws IOException {
+    void connectionsWithoutAHandshakeAreClosedAndDoNotBlockNodes(String listener, String method) throws IOException {
         int port = listener.equals("Raft")
                 ? NODE.layout().raftPort(1)
                 : NODE.layout().internalPort(1);
@@ -79,7 +79,7 @@ class ListenerLimitsTest {
                     Duration.ofSeconds(5),
                     () -> NODE.log().stream().anyMatch(line -> line.contains(listener + " listener is closing")));
             for (Socket silent : sockets) {
-                // Those beyond the limit are closed already; the others are after the handshake timeout.
+                // The oldest ones have already been evicted; the rest are closed after the handshake timeout.
                 silent.setSoTimeout(sockets.indexOf(silent) < SILENT_MAX ? 2_000 : READ_TIMEOUT_MS);
                 silent.getInputStream().readAllBytes();
             }

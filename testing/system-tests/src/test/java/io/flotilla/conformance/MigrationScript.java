@@ -21,7 +21,7 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** Java consumers move a running group between the classic protocol and KIP-848's. */
+/** Kafka's Java consumers migrate a running group from the classic protocol to the KIP-848 protocol. */
 final class MigrationScript extends KafkaScript {
     private static final String TOPIC = "migration";
     private static final int PARTITIONS = 6;
@@ -67,7 +67,7 @@ final class MigrationScript extends KafkaScript {
         consumer.subscribe(List.of(TOPIC));
     }
 
-    /** Waits until the members have equal shares, and has each commit its own. */
+    /** Waits until the partitions are evenly assigned, commits from each member, and records the group's state. */
     private void settle(String what) {
         pollUntil(
                 what,
@@ -100,7 +100,7 @@ final class MigrationScript extends KafkaScript {
         });
     }
 
-    /** The error codes differ on purpose; what matters is that the application gets one. */
+    /** Joins a Connect group as a consumer. Omits the error code, which intentionally differs from Kafka's. */
     private void otherProtocolType() throws Exception {
         var join = new JoinGroupRequestData()
                 .setGroupId(TOPIC)

@@ -22,8 +22,8 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * The order of a producer's errors below min ISR, and the epochs of records after a failover. Unlike other scripts it
- * needs brokers 1 and 2, and stops 2.
+ * Which produce error takes precedence below min ISR, and the leader epochs that ListOffsets returns after a failover.
+ * Unlike other scripts, it needs brokers 1 and 2, and stops broker 2.
  */
 public final class MinIsrScript extends KafkaScript {
     private static final String TOPIC = "min-isr";

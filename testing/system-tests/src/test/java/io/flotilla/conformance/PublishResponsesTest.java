@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** gRPC clients learn the outcome of their publishes when the results of all of them exceed the memory budget. */
+/** Every gRPC publish gets a response, even if the pending responses together exceed the memory budget. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class PublishResponsesTest {
     private static final int CALLS = 200;

@@ -32,7 +32,7 @@ final class SessionClient implements AutoCloseable {
     int epoch;
     int version;
 
-    /** Sent and replaced by {@link #send}. */
+    /** The request being built. {@link #send} sends it and starts a new one. */
     FetchRequestData request = new FetchRequestData();
 
     private final String address;
@@ -103,7 +103,7 @@ final class SessionClient implements AutoCloseable {
         return this;
     }
 
-    /** Longer than the socket's timeout, so that only a wake-up can end the wait. */
+    /** Sets a max wait above the socket timeout, so that the test fails unless the broker responds early. */
     SessionClient longPoll(int minBytes) {
         request.setMinBytes(minBytes).setMaxWaitMs(600_000);
         return this;
@@ -135,7 +135,7 @@ final class SessionClient implements AutoCloseable {
         }
     }
 
-    /** The error or the state of the session, and for each partition its error, or its offsets and records. */
+    /** Describes the next response: the session's error or state, then each partition's error or offsets. */
     String receive() {
         FetchResponseData response;
         try {

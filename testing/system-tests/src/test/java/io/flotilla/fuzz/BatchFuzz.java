@@ -139,7 +139,7 @@ public final class BatchFuzz {
         return at + 1;
     }
 
-    /** A valid batch of every codec, with and without its tag and length, and the batches of other libraries. */
+    /** A valid batch of every codec, with and without its tag and length, and {@link ForeignBatches}. */
     static List<byte[]> seeds() {
         List<byte[]> seeds = new ArrayList<>();
         for (Codec codec : Codec.values()) {

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.xerial.snappy.SnappyOutputStream;
 
-/** The same 200 KB of records as other languages' libraries compress them. */
+/** Batches of the same 200 KB of records, compressed as the libraries of other clients do it. */
 public final class ForeignBatches {
     private ForeignBatches() {}
 

@@ -24,8 +24,8 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * Batches as Kafka producers send them. From one that the broker stores, Kafka's library, RecordReader and the
- * conversion to protobuf must all yield the same records.
+ * Fuzzes batches in Kafka's format. If the broker accepts a batch, Kafka's library, RecordReader and the conversion to
+ * protobuf must all yield the same records from it.
  */
 public final class KafkaFuzz {
     private static final KafkaBatchValidator VALIDATOR = new KafkaBatchValidator(1 << 20);
@@ -71,13 +71,13 @@ public final class KafkaFuzz {
         }
     }
 
-    /** A client must survive whatever a broker sends. */
+    /** Reads a batch that failed validation, because a client must handle any bytes that a broker sends. */
     private static void readUnvalidated(BatchView batch) {
         if (BatchCheck.storedRegion(batch.entry()) == null) {
             try {
                 read(batch);
             } catch (CorruptBatchException expected) {
-                // Any other exception is a finding.
+                // Any other exception is a bug.
             }
         }
     }

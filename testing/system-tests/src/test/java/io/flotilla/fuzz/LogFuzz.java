@@ -70,7 +70,7 @@ public final class LogFuzz {
         }
     }
 
-    /** Index files and other derived files, whose content must not change the log. */
+    /** Whether the file is in a partition's directory and is not a segment, such as an index. */
     private static boolean isIndexFile(String file) {
         return file.contains("/") && !file.endsWith(".log");
     }
@@ -167,7 +167,7 @@ public final class LogFuzz {
         return files;
     }
 
-    /** Every valid file, with and without the flag that fixes its checksum. */
+    /** Each file of the valid directory, with and without the flag that fixes its checksum. */
     static List<byte[]> seeds() {
         List<byte[]> seeds = new ArrayList<>();
         for (int file = 0; file < FILES.size(); file++) {

@@ -87,12 +87,12 @@ final class EveryReader implements AutoCloseable {
         });
     }
 
-    /** Every reader gets exactly these records. The log may go on after them. */
+    /** Asserts that every reader gets exactly these records. Later records in the log are ignored. */
     void assertAllRead(String topic, List<Written> expected) throws Exception {
         assertAllReadFrom(topic, 0, expected);
     }
 
-    /** Every reader finds the first of the log's records at or after the timestamp, and reads the rest. */
+    /** Asserts that every reader gets the records of {@code log}, from the first at or after the timestamp. */
     void assertAllReadFrom(String topic, long fromMs, List<Written> log) throws Exception {
         List<String> expected = log.stream()
                 .dropWhile(record -> record.timestampMs() < fromMs)
@@ -274,7 +274,7 @@ final class EveryReader implements AutoCloseable {
         return new StubClient(cluster.layout().client(cluster.leader(topic, 0)));
     }
 
-    /** A broker whose gateway fetches through the leader's internal listener. */
+    /** A broker other than the leader, so that its gateway has to fetch from the leader's internal listener. */
     private int nonLeader(String topic) {
         return cluster.leader(topic, 0) == 1 ? 2 : 1;
     }

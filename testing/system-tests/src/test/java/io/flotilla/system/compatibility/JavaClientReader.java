@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Reads with the Java client of its class loader, so it may use only the API of the first release. */
+/** Reads with the Java client. It is also loaded with older clients, so it may use only the first release's API. */
 public final class JavaClientReader {
     private JavaClientReader() {}
 

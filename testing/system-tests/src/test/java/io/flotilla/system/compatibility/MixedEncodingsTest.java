@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A log with both encodings and every codec gives equal records through every protocol and every released client. The
- * nodes run in this JVM, but compiling the releases needs the packaged build.
+ * Every protocol and released client reads the same records from a log that mixes Kafka and protobuf batches of every
+ * codec. Tagged "process" because compiling the releases needs the packaged build.
  */
 @Tag("process")
 class MixedEncodingsTest {
@@ -53,7 +53,7 @@ class MixedEncodingsTest {
     }
 
     @Test
-    void recordsAreEqualBeforeAndAfterCompaction() throws Exception {
+    void everyClientReadsTheSameRecordsBothBeforeAndAfterCompaction() throws Exception {
         createTopic("compacted", Map.of());
         try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), "compacted")) {
             writer.writeEdgeCases();
@@ -88,7 +88,7 @@ class MixedEncodingsTest {
     }
 
     @Test
-    void recordsAreEqualWithLogAppendTime() throws Exception {
+    void everyClientReadsTheSameRecordsWithLogAppendTime() throws Exception {
         long startMs = System.currentTimeMillis();
         List<Written> log = write("stamped", Map.of("message.timestamp.type", "LogAppendTime"));
 
@@ -98,7 +98,7 @@ class MixedEncodingsTest {
     }
 
     @Test
-    void recordsAreEqualAfterReassignment() throws Exception {
+    void everyClientReadsTheSameRecordsAfterReassignment() throws Exception {
         List<Written> log = write("moved", Map.of());
 
         CLUSTER.admin()

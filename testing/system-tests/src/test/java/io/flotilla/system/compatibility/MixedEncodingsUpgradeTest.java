@@ -27,7 +27,7 @@ class MixedEncodingsUpgradeTest {
     private static final String TOPIC = "mixed";
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-    /** More than two rounds of edge cases, so that one began after the wait did. */
+    /** One more than two writeEdgeCases calls write, so that waiting for this many covers a whole new call. */
     private static final int TWO_ROUNDS_RECORDS = 141;
 
     private static TestCluster releasedCluster() {

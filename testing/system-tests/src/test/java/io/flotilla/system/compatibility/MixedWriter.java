@@ -19,8 +19,8 @@ import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Writes to partition 0 of a topic through idempotent producers, Kafka's and ours with each codec, and remembers what
- * was acknowledged. One thread writes; any may call {@link #written}.
+ * Writes to partition 0 of a topic through an idempotent Kafka producer and Flotilla producer per codec, and remembers
+ * what was acknowledged. One thread writes; any may call {@link #written}.
  */
 final class MixedWriter implements AutoCloseable {
     private static final byte[] EMPTY = {};
@@ -32,7 +32,7 @@ final class MixedWriter implements AutoCloseable {
     private final List<Written> written = new CopyOnWriteArrayList<>();
     private long timestampMs = System.currentTimeMillis() - 3_600_000;
 
-    /** An acknowledged record. The key is in hex, and the text from {@link RecordText}. */
+    /** An acknowledged record. The key is in hex; the text is the whole record as {@link RecordText} formats it. */
     record Written(long offset, long timestampMs, String key, String text) {}
 
     MixedWriter(String bootstrapServers, String topic) {
@@ -50,12 +50,12 @@ final class MixedWriter implements AutoCloseable {
         }
     }
 
-    /** One batch from each producer, with null and empty keys and values, and keys that the next batch repeats. */
+    /** Writes one batch per producer, with null and empty keys and values, and keys that the next batch repeats. */
     void writeEdgeCases() {
         writeRound(true);
     }
 
-    /** One batch from each producer, which compaction leaves as it is. */
+    /** Writes one batch per producer, from which compaction removes nothing. */
     void writeUniqueKeys() {
         writeRound(false);
     }

@@ -65,7 +65,7 @@ final class ReleasedData implements AutoCloseable {
     void awaitReady() {
         Await.until("the broker leads all partitions", TIMEOUT, () -> {
             assertThat(node.isRunning()).as(node::tail).isTrue();
-            // Until then the broker may describe the snapshot, in which its previous run leads everything.
+            // Check the log too: until the broker serves, its metadata may still show the previous run's leaders.
             String log = node.output();
             return log.lastIndexOf("broker 1 is serving") > log.lastIndexOf("node 1 stopped")
                     && admin.describeTopics().values().stream()

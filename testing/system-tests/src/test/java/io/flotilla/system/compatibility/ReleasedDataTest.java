@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** This build on a data directory that a release wrote and left by kill -9; see {@link ReleasedDataWriter}. */
+/** Starts this build on the data of an earlier release that was killed with SIGKILL; see {@link ReleasedDataWriter}. */
 @Tag("process")
 @Tag("smoke")
 class ReleasedDataTest {
@@ -83,7 +83,7 @@ class ReleasedDataTest {
         assertThat(data.produceSequence(producerId, sequence).getDuplicate()).isFalse();
     }
 
-    /** A producer id that was allocated twice would have its record dropped as a duplicate. */
+    /** Also detects the reuse of a producer id, because the record would then be dropped as a duplicate. */
     private static void assertEveryTopicTakesAWrite(ReleasedData data) {
         try (var producer = new Producer(data.config(Map.of()));
                 var consumer = new Consumer(data.config(Map.of()))) {

@@ -58,7 +58,7 @@ class GatewayConsumeLoadTest {
     }
 
     @Test
-    void consumersThatStopReadingWhileAGibibyteArrivesCostBoundedMemory() {
+    void stalledConsumersUseBoundedMemoryWhileAGibibyteIsProduced() {
         CLUSTER.createTopic("flood", 1, 1);
         try (Http2Clients stalled = new Http2Clients(CLUSTER.client(1))) {
             Subscribe.Builder greedy = subscribe("stalled", "flood")

@@ -90,7 +90,7 @@ class GatewayConsumeTest {
     }
 
     @Test
-    void readEndsOnEmptyAndTrimmedPartitions() {
+    void readWithStopAtEndCompletesOnEmptyPartitionsAndAfterDeleteRecords() {
         CLUSTER.createTopic("trimmed", 3, 3);
         produce("trimmed", 2, 5);
         CLUSTER.admin()
@@ -188,7 +188,7 @@ class GatewayConsumeTest {
     }
 
     @Test
-    void aStubHandsAPartitionToAJavaConsumerWithoutRepeats() {
+    void partitionMovesFromAConsumeStreamToAJavaConsumerWithoutRedelivery() {
         CLUSTER.createTopic("shared", 2, 3);
         produce("shared", 2, 5);
         try (ConsumeStream stub = new ConsumeStream(channel(3), subscribe("shared", "shared"));

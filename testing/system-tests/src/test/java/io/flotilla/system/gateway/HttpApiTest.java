@@ -139,7 +139,7 @@ class HttpApiTest {
     }
 
     @Test
-    void listedOffsetsResetAGroupAndEveryBrokerReportsItsTrafficAndDisks() throws Exception {
+    void groupCanBeResetToListedOffsetsAndEveryBrokerReportsItsTrafficAndDisks() throws Exception {
         publish(topic("reset", 1), 0, 5, "");
         assertThat(get(3, "/v1/topics/reset/offsets").get("offsets")).isEqualTo(json("{'0':0}"));
         JsonNode latest = get(3, "/v1/topics/reset/offsets?position=latest");
@@ -188,7 +188,7 @@ class HttpApiTest {
     }
 
     @Test
-    void pagesContinueOnAnyBroker() throws Exception {
+    void pageCursorCanBeUsedOnAnyBroker() throws Exception {
         String path = topic("paged", 3);
         List<String> sent = publish(path, 0, 250, "");
         JsonNode page = get(2, path);
@@ -210,7 +210,7 @@ class HttpApiTest {
     }
 
     @Test
-    void aTailResumesExactlyOnAnotherBroker() throws Exception {
+    void eventStreamResumesOnAnotherBrokerWithoutGapsOrDuplicates() throws Exception {
         String path = topic("tailed", 3);
         post(200, 2, path, ONE_RECORD);
         try (Tail first = new Tail(2, path + "?position=latest&max_records=7", "")) {
@@ -229,7 +229,7 @@ class HttpApiTest {
     }
 
     @Test
-    void aTailThatIsNotReadHoldsBoundedMemoryAndLosesNothing() throws Exception {
+    void unreadEventStreamHoldsBoundedMemoryAndLosesNothing() throws Exception {
         String path = topic("stalled", 1);
         try (Tail tail = new Tail(2, path, "")) {
             tail.next();
@@ -245,7 +245,7 @@ class HttpApiTest {
     }
 
     @Test
-    void tailsAtTheirLimitLeaveRoomForOtherRequests() throws Exception {
+    void otherRequestsAreServedWhenTheEventStreamLimitIsReached() throws Exception {
         String path = topic("crowded", 1);
         List<Tail> tails = new ArrayList<>();
         for (int i = 0; i < 9; i++) {

@@ -19,7 +19,7 @@ final class MemberLog {
     private final Map<String, Long> acked = new HashMap<>();
     private final Map<String, Long> committed = new HashMap<>();
     private final Map<Integer, Delivery> lastDelivery = new HashMap<>();
-    /** The last value by key among first deliveries, and by stream and key among all deliveries. */
+    /** For order checks: the last value per key (first deliveries only), and per stream and key (all deliveries). */
     private final Map<String, Integer> lastValue = new HashMap<>();
     /** For each repeated record, its previous delivery. */
     private final List<Delivery> repeated = new ArrayList<>();

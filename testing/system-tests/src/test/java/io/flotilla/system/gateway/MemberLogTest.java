@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class MemberLogTest {
     @Test
-    void unconfirmedRecordsMayBeRepeated() {
+    void uncommittedRecordsMayBeRedelivered() {
         var log = new MemberLog(List.of("a received 1 k=1", "a acked 1", "a received 2 k=2", "b received 1 k=1 k=2"));
         assertThat(log.violations()).isEmpty();
         assertThat(log.values()).containsOnly(1, 2);

@@ -138,7 +138,7 @@ class PublishTest {
     }
 
     @Test
-    void oldRetriesThroughAnotherBrokerGetTheirOffsetsAfterPartitionsWereAdded() throws Exception {
+    void retriesThroughAnotherBrokerReturnTheOriginalOffsetsAfterPartitionsWereAdded() throws Exception {
         CLUSTER.createTopic("retry", 2, 3);
         String token = token("retry");
         List<PublishRequest> requests = IntStream.range(0, 300)
@@ -175,7 +175,7 @@ class PublishTest {
     }
 
     @Test
-    void reusedAndSkippedSequencesAreErrors() throws Exception {
+    void sequenceIsRejectedIfReusedWithOtherRecordsOrSentAfterAHigherOne() throws Exception {
         CLUSTER.createTopic("reuse", 1, 3);
         Header header = Header.newBuilder().setKey("h").build();
         PublishRecord record =
@@ -203,7 +203,7 @@ class PublishTest {
     }
 
     @Test
-    void leaderRejectsInvalidSparseRequests() {
+    void leaderRejectsInvalidProduceRequestsWithSparseSequences() {
         CLUSTER.createTopic("sparse", 1, 3);
         RecordBatch.Builder batch = StubClient.batch(List.of("a"))
                 .setProducerId(7)

@@ -157,7 +157,7 @@ class StubLanguagesTest {
     }
 
     /**
-     * A member sends each SIGKILL itself while it holds unacknowledged records, so that no kill finds the group idle.
+     * A group member sends each SIGKILL while it holds unacknowledged records, so the group is never idle at a kill.
      */
     @Test
     void groupSurvivesKillsOfAMemberItsBrokerAndALeader() throws IOException {

@@ -256,7 +256,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void withoutACommitTheResetPolicyDecides() {
+    void autoOffsetResetAppliesWhenNoOffsetIsCommitted() {
         CLUSTER.createTopic("resets", PARTITIONS, 3);
         produce("resets", 24);
         TopicPartition first = new TopicPartition("resets", 0);
@@ -288,7 +288,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void aLatestGroupReadsAnAddedPartitionFromItsStartAlsoAfterARestart() {
+    void addedPartitionIsReadFromItsStartDespiteResetToLatestEvenAfterAConsumerRestart() {
         CLUSTER.createTopic("growing", 1, 3);
         Map<String, String> config = member("growing", "auto.offset.reset", "latest", "enable.auto.commit", "false");
         try (Consumer consumer = new Consumer(config);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kills the example that stores its offsets in its own database at random moments. */
+/** Kills the copy-to-database example, which stores its offsets in its database, at random moments. */
 @Tag("process")
 @Timeout(120)
 class ExternalOffsetsTest {

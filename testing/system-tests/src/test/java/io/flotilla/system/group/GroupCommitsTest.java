@@ -35,7 +35,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Tag("process")
 class GroupCommitsTest {
-    /** The total number of committed offsets; 1,000,000 take a minute. */
+    /** The total number of offsets to commit. A million take about a minute. */
     private static final int COMMITS = Integer.getInteger("flotilla.process.groups.commits", 20_000);
 
     private static final int GROUPS = Integer.getInteger("flotilla.process.groups.committers", 16);

@@ -28,7 +28,7 @@ class GroupFaultsTest {
     private static final int PARTITIONS = 12;
     private static final int NODES = 3;
     private static final int MEMBERS = 3;
-    /** The maximum number of records consumed between two faults. */
+    /** The upper bound of the random number of records to wait for, both during and after each fault. */
     private static final int RECORDS_BETWEEN_MAX = 20_000;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

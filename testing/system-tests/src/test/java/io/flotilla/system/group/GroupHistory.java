@@ -19,8 +19,8 @@ import java.util.function.Supplier;
 /**
  * Checks the history of one group on a topic that an {@link AckedLoad} wrote. Not thread-safe.
  *
- * <p>The chaos checker must allow any member to be evicted. This knows which members were killed, so in addition to
- * {@link GroupPartitionRules} it requires that:
+ * <p>The chaos checker must allow any member to be evicted. This class knows which members were killed, so in addition
+ * to {@link GroupPartitionRules} it requires that:
  *
  * <ul>
  *   <li>a record is redelivered only if the member that last received it was killed;
@@ -58,7 +58,7 @@ final class GroupHistory {
     /**
      * Checks a history in which every member has left or was killed.
      *
-     * @param keys record n has the key n modulo this
+     * @param keys the number of keys; record n has the key {@code n % keys}
      * @param acknowledged as {@link AckedLoad#ackedByOffset} returns it
      */
     static Result check(List<Op> ops, int keys, Map<TopicPartition, List<Integer>> acknowledged) {

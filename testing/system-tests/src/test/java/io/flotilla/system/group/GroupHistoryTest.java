@@ -118,7 +118,7 @@ class GroupHistoryTest {
     }
 
     @Test
-    void commitThatRewindsOrPassesThePositionIsReported() {
+    void commitBelowAnEarlierCommitOrBeyondTheDeliveredRecordsIsReported() {
         assigned(A).reads(A, 0, 0, 1).commits(A, 2).commits(A, 1);
         assertThat(violations()).singleElement().asString().contains("2 was committed before");
         commits(A, 3);

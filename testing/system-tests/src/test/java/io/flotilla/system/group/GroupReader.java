@@ -29,7 +29,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A group member in its own JVM, which SIGKILL crashes and SIGTERM makes leave. It flushes each poll to a history file
+ * A group member in its own JVM, which leaves the group on SIGTERM. It flushes each poll to a history file
  * before the records can be committed.
  */
 final class GroupReader implements ConsumerRebalanceListener {
@@ -155,7 +155,7 @@ final class GroupReader implements ConsumerRebalanceListener {
     }
 
     /**
-     * Starts a member of the group that has the topic's name. Its output goes to a file next to the history.
+     * Starts a member whose group id is the topic name. Its output goes to a file next to the history.
      *
      * @param process its number in the history; an odd one commits manually, an even one auto-commits twice a second
      */

@@ -31,7 +31,7 @@ final class GroupReaders implements AutoCloseable {
     private final String bootstrap;
     private final String topic;
     private final Path folder;
-    /** The latest member in each slot. */
+    /** By slot. A member that is started in a slot replaces the previous one. */
     private final Map<Integer, Member> members = new TreeMap<>();
 
     // Guarded by this. The tails are indexed by process number.
@@ -41,7 +41,7 @@ final class GroupReaders implements AutoCloseable {
 
     private record Member(int number, Process process) {}
 
-    /** The group has the topic's name. The members write their histories to the folder. */
+    /** The group id is the topic name. The members write their histories to the folder. */
     GroupReaders(String bootstrap, String topic, Path folder) {
         this.bootstrap = bootstrap;
         this.topic = topic;
@@ -55,7 +55,7 @@ final class GroupReaders implements AutoCloseable {
         members.put(slot, new Member(number, GroupReader.start(bootstrap, topic, history, number)));
     }
 
-    /** Sends SIGKILL and waits for the exit. The history gets a KILL operation of the member's process. */
+    /** Sends SIGKILL and waits for the exit. Records a KILL operation for the member in the history. */
     void kill(int slot) {
         Member member = running(slot);
         synchronized (this) {

@@ -96,7 +96,7 @@ class GroupsScaleTest {
         });
     }
 
-    /** Empty once every member has joined and is the only owner of exactly one partition. */
+    /** Reports how many groups are unstable; empty once every member is the only owner of exactly one partition. */
     private static String unstable(StubMembers stubs) {
         Map<String, List<StubMember>> groups =
                 stubs.members().stream().collect(Collectors.groupingBy(StubMember::group));

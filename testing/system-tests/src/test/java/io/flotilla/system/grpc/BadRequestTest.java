@@ -260,8 +260,8 @@ class BadRequestTest {
     }
 
     /**
-     * Sends many large requests with a 1 ms timeout. Those rejected as NOT_APPLIED must be absent, acknowledged ones
-     * present.
+     * Sends many large requests with a 1 ms timeout. The log must hold every acknowledged record, and none that was
+     * rejected as NOT_APPLIED.
      */
     @Test
     void timedOutProduceReportsNotAppliedOnlyIfNothingWasStored() throws InvalidProtocolBufferException {

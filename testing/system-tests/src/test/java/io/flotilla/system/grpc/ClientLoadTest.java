@@ -54,7 +54,7 @@ class ClientLoadTest {
     @AfterEach
     void allMemoryIsReturned() {
         assertThat(CLUSTER.node(1).output()).doesNotContain("OutOf", "Exception");
-        // The cluster's admin client stays connected.
+        // The bounds are above zero because the cluster's admin client stays connected.
         Await.until("memory is released", TIMEOUT, () -> metric("network_memory_bytes") < 20_000);
         Await.until("connections are closed", TIMEOUT, () -> metric("connections") <= 1 && metric("streams") <= 1);
     }
@@ -66,7 +66,7 @@ class ClientLoadTest {
         "3000, 1, SOCKET_STALLED",
         "3000, 8, WINDOW_STALLED"
     })
-    void consumersThatNeverRead(int connections, int streamsEach, Reading reading) throws Exception {
+    void consumersThatNeverReadAreEvicted(int connections, int streamsEach, Reading reading) throws Exception {
         FetchRequest fetch = FetchRequest.newBuilder()
                 .setTopic(TopicRef.newBuilder().setName("default"))
                 .build();
@@ -86,7 +86,7 @@ class ClientLoadTest {
     }
 
     @Test
-    void clientsThatNeverReadLargeUnaryResponses() throws Exception {
+    void clientsThatNeverReadLargeUnaryResponsesAreEvicted() throws Exception {
         try (Http2Clients clients = new Http2Clients(CLUSTER.client(1))) {
             double evicted = metric("connections_evicted_total");
             ByteBuf describe = Http2Clients.framed(MetadataServiceDescribeRequest.getDefaultInstance(), 1);
@@ -122,7 +122,7 @@ class ClientLoadTest {
     }
 
     @Test
-    void producersThatStopInTheMiddleOfARequest() throws Exception {
+    void producersThatStopInTheMiddleOfARequestAreEvicted() throws Exception {
         try (Http2Clients clients = new Http2Clients(CLUSTER.client(1))) {
             clients.call(
                     LogServiceGrpc.getProduceMethod(),
@@ -138,7 +138,7 @@ class ClientLoadTest {
     }
 
     @Test
-    void aStreamThatUsedTheDefaultWindowBeforeTheServersSettingsContinues() {
+    void streamThatSentDataBeforeTheServersHttp2SettingsArrivedDoesNotStall() {
         try (Http2Clients clients = new Http2Clients(CLUSTER.client(1))) {
             ByteBuf request = Http2Clients.framed(
                     StubClient.request("large", StubClient.batch(List.of("x".repeat(20_000))))

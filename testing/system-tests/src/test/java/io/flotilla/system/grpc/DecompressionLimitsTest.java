@@ -60,7 +60,7 @@ class DecompressionLimitsTest {
     }
 
     @Test
-    void timeLookupsAndValidationOfLargeBatchesShareTheHeap() {
+    void concurrentTimestampLookupsAndProducesOfLargeBatchesDoNotExhaustTheHeap() {
         create("large", Map.of());
         var batch = zstd(Record.newBuilder().setValue(ByteString.copyFrom(new byte[63 << 20])));
         produce("large", batch);

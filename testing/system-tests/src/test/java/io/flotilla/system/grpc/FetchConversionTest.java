@@ -96,7 +96,7 @@ class FetchConversionTest {
     }
 
     @Test
-    void aBatchThatOutgrowsTheDefaultMessageLimitArrivesInParts() throws IOException {
+    void batchThatExceedsTheGrpcMessageLimitAfterConversionIsSplit() throws IOException {
         createTopic("parts");
         produce("parts", KafkaRequests.records(CompressionType.NONE, 1), 1);
         produce("parts", growing(1_001, 1_000), 1);
@@ -117,7 +117,7 @@ class FetchConversionTest {
     }
 
     @Test
-    void theMessageLimitIgnoresTheStoredSize() throws IOException {
+    void maxMessageBytesAppliesToTheConvertedSizeNotTheStoredSize() throws IOException {
         createTopic("shrinking");
         produce("shrinking", KafkaRequests.records(CompressionType.NONE, 1_000), 1);
         var request = request("shrinking", 0).setMaxMessageBytes(1_400);
@@ -127,7 +127,7 @@ class FetchConversionTest {
     }
 
     @Test
-    void aRecordOrAProtobufBatchThatDoesNotFitIsRejected() throws IOException {
+    void fetchFailsIfOneRecordOrAStoredProtobufBatchExceedsMaxMessageBytes() throws IOException {
         createTopic("large");
         produce("large", growing(2, 1_000), 1);
         stub.produce(StubClient.request("large", StubClient.batch(List.of("v".repeat(3_000), "v".repeat(3_000)))));
@@ -164,7 +164,7 @@ class FetchConversionTest {
     }
 
     @Test
-    void aStalledStreamHoldsOneResponseAndIsChargedForIt() throws IOException {
+    void stalledStreamHoldsOneConvertedResponseWhichCountsAgainstTheMemoryBudget() throws IOException {
         int valueBytes = 4 << 20; // more than the broker buffers for a stream
         createTopic("stalled");
         produce("stalled", KafkaRequests.records(CompressionType.NONE, valueBytes), 1);
@@ -194,7 +194,7 @@ class FetchConversionTest {
         Await.until("the memory is released", TIMEOUT, () -> metric(MEMORY) < 1 << 20);
     }
 
-    /** Each header takes 3 bytes in Kafka's encoding, and 7 in protobuf. */
+    /** A batch that grows when converted: each header takes 3 bytes in Kafka's encoding, and 7 in protobuf. */
     private static MemoryRecords growing(int records, int headersPerRecord) {
         var headers = new RecordHeader[headersPerRecord];
         Arrays.fill(headers, new RecordHeader("h", new byte[0]));

@@ -122,7 +122,7 @@ class StubProduceTest {
     }
 
     @Test
-    void aNewPartitionServesRequestsAtOnceAndInOrder() {
+    void newPartitionServesRequestsInOrderImmediatelyAfterItsCreation() {
         for (int round = 0; round < 17; round++) {
             StubClient admin = round % 2 == 0 ? leader : other;
             create(admin, Map.of());

@@ -1,4 +1,4 @@
-/** The low-level gRPC API with invalid requests, foreign batches and overload. */
+/** The low-level gRPC API with invalid requests, batches from other libraries, and overload. */
 @NullMarked
 package io.flotilla.system.grpc;
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The README's three-host command, over real ssh. */
+/** The README's command that starts a secure cluster on three hosts, over real ssh. */
 @Tag("process")
 class SecureHostsTest {
     @RegisterExtension

@@ -178,7 +178,7 @@ class ThreeHostsTest {
     }
 
     @Test
-    void anUnreachableHostStopsTheFirstStart() {
+    void firstStartFailsAndStartsNothingIfAHostIsUnreachable() {
         Result refused =
                 HOSTS.script("start-cluster.sh", "--hosts", "host1,nobody", "--dir", "first", "--base-port", "19092");
         assertThat(refused.exitCode()).isEqualTo(1);

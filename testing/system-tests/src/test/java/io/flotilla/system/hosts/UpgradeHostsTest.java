@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades the first release on three ssh hosts, under load from its own clients. The rolling-upgrade chaos scenario
- * covers the latest release.
+ * Upgrades three hosts over ssh from the first release, under load from that release's clients. The rolling-upgrade
+ * chaos scenario covers the latest release.
  */
 @Tag("process")
 class UpgradeHostsTest {

@@ -64,7 +64,7 @@ class KafkaClientsTest {
     static final TestCluster CLUSTER =
             TestCluster.ofNodes(3, Map.of("log.scrub.bytes.per.second", "0", "log.retention.ms", "-1"));
 
-    /** A record of either client. Headers are key=value. */
+    /** A record in a form that is independent of the client. Each header is "key=value". */
     private record Row(long offset, long timestampMs, String key, String value, List<String> headers) {}
 
     @ParameterizedTest
@@ -103,7 +103,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void producerAndConsumerSurviveALeadersDeathWithoutLossOrDuplicates() throws Exception {
+    void producerAndConsumerSurviveALeaderKillWithoutLossOrDuplicates() throws Exception {
         CLUSTER.createTopic("failover", 1, 3);
         int leader = CLUSTER.leader("failover", 0);
         int count = 30_000;
@@ -243,7 +243,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void anAppendTimeReachesTheProducerTheConsumerAndTimeLookups() throws Exception {
+    void logAppendTimeIsReturnedToTheProducerTheConsumerAndOffsetsForTimes() throws Exception {
         CLUSTER.createTopic(
                 new NewTopic("stamped", 1, 3).withConfigs(Map.of("message.timestamp.type", "LogAppendTime")));
         var partition = new TopicPartition("stamped", 0);
@@ -302,7 +302,7 @@ class KafkaClientsTest {
     }
 
     @Test
-    void kcatFileSurvivesALeaderKillInKafkasEncoding() throws Exception {
+    void fileSentWithKcatSurvivesALeaderKillAndIsStoredInKafkasEncoding() throws Exception {
         CLUSTER.createTopic("kcat-file", 1, 3);
         int leader = CLUSTER.leader("kcat-file", 0);
         NodeProcess survivor = CLUSTER.node(leader % 3 + 1);

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka Streams, Connect, and MirrorMaker 2 from a Kafka broker. Takes minutes; scripts/test.sh --kafka runs it. */
+/** Kafka Streams, Connect and MirrorMaker 2 against Flotilla. Takes minutes; scripts/test.sh --kafka runs it. */
 @Tag("process")
 @EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class KafkaEcosystemTest {

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 class KafkaProgramsTest {
     private static final int RECORDS = 20;
 
-    /** Each writes to a single partition, whose log must equal its input. */
+    /** The clients with idempotent producers. Each writes to a single partition, whose log must equal its input. */
     private static final List<String> IDEMPOTENT = List.of("aiokafka", "confluent-kafka", "java-4.3", "kafkajs");
 
     private static final Pattern NOT_ENOUGH_REPLICAS = Pattern.compile("in-sync replicas|NotEnoughReplicas");
@@ -65,7 +65,7 @@ class KafkaProgramsTest {
     }
 
     @Test
-    void clientsContinueThroughABrokersDeathAPartitionBelowMinIsrAndARecreatedTopic() throws IOException {
+    void clientsSurviveABrokerKillAPartitionBelowMinIsrAndARecreatedTopic() throws IOException {
         CLUSTER.createOffsetsTopic();
         int coordinator = CLUSTER.leader("__consumer_offsets", 0);
         for (var client : commands().entrySet()) {
@@ -120,7 +120,7 @@ class KafkaProgramsTest {
         awaitStored(lines(0, 3 * RECORDS));
     }
 
-    /** librdkafka has one batch in the log but uncommitted, and more behind it that are rejected. */
+    /** Freezes a follower, so that librdkafka's first batch is appended but uncommitted and later ones are rejected. */
     private void fallBelowMinIsr() throws IOException {
         CLUSTER.admin()
                 .alterConfigs(Maps.toMap(
@@ -190,7 +190,7 @@ class KafkaProgramsTest {
         }
     }
 
-    /** The topic of each idempotent client holds these lines once each, in order. */
+    /** Waits until the topic of each idempotent client holds exactly these lines, in order. */
     private void awaitStored(List<String> lines) {
         Map<String, Object> config = Map.of("bootstrap.servers", bootstrap(), "fetch.max.wait.ms", 50);
         try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {

@@ -278,7 +278,7 @@ class KafkaWireTest {
     }
 
     @Test
-    void aFetchOfManyBackloggedPartitionsNamesEachOnceAndFillsThoseThatFit() throws IOException {
+    void fetchThatRepeatsPartitionsReturnsEachOnceAndStaysWithinMaxBytes() throws IOException {
         int partitions = 20;
         CLUSTER.createTopic("backlog", partitions, 1);
         List<FetchPartition> wanted = new ArrayList<>();
@@ -305,7 +305,7 @@ class KafkaWireTest {
     }
 
     @Test
-    void aLeaderEpochThatWasDeletedEndsAtTheLogStart() throws IOException {
+    void leaderEpochWhoseRecordsWereDeletedEndsAtTheLogStartOffset() throws IOException {
         create("trimmed", Map.of());
         produce("trimmed", RECORD, 11);
         CLUSTER.node(1).kill();
@@ -452,7 +452,7 @@ class KafkaWireTest {
         assertThat(produce("fuzzed", RECORD, 11).errorCode()).isZero();
     }
 
-    /** Serializing a response can fail in just one version. */
+    /** Covers every version, because a bug in serializing a response may affect only one of them. */
     @Test
     void everyVersionOfEveryApiSurvivesEmptyAndMutatedRequests() throws IOException {
         CLUSTER.createOffsetsTopic();
@@ -461,7 +461,7 @@ class KafkaWireTest {
             for (int version : versions(api)) {
                 byte[] empty = KafkaSocket.frame(api.key().messageType.newRequest(), version, 1);
                 for (int i = 0; i < 20; i++) {
-                    // Zeros and ones after the header decode as short arrays, strings and small numbers.
+                    // Bytes from 0 to 2 after the header decode as short arrays, short strings and small numbers.
                     byte[] frame = Arrays.copyOf(empty, empty.length + (i == 0 ? 0 : 100));
                     for (int at = KafkaSocket.HEADER_BYTES; i > 0 && at < frame.length; at++) {
                         frame[at] = (byte) (random.nextInt(3) == 0 ? 1 + random.nextInt(2) : random.nextInt(8) / 7);
@@ -510,7 +510,7 @@ class KafkaWireTest {
             strace.waitFor();
         }
 
-        // The result is on a line of its own if a signal to another thread interrupts the line.
+        // Two patterns, because strace splits a call over two lines if another thread gets a signal during it.
         assertThat(trace).content().containsPattern("sendfile\\(\\d+<(socket|TCP).*/sendfile-0\\..*\\.log>");
         assertThat(Pattern.compile("sendfile.*\\) += (\\d+)")
                         .matcher(Files.readString(trace))

@@ -41,7 +41,7 @@ class QuorumGrowthTest {
             assertThat(voters()).containsExactly(3, 4, 5);
             CLUSTER.createTopic("of-three-others", 1, 2);
 
-            // After a restart they must recover the voter set from the Raft log; their configuration does not have it.
+            // Restarted voters must recover the voter set from the Raft log, because their configuration lacks it.
             List.of(3, 4, 5).forEach(id -> CLUSTER.node(id).kill());
             List.of(3, 4, 5).forEach(id -> CLUSTER.node(id).start());
             CLUSTER.createTopic("after-a-restart", 1, 2);

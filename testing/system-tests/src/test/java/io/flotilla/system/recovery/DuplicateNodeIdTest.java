@@ -13,13 +13,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker's configuration is copied to another host. */
+/** A second node starts with the id of a running broker, as when a configuration is copied to another host. */
 class DuplicateNodeIdTest {
     @TempDir
     Path folder;
 
     @Test
-    void duplicateNodeExitsUntilTheOperatorDeletesItsMarkerFile() throws IOException {
+    void duplicateNodeRefusesToStartUntilTheOperatorDeletesItsMarkerFile() throws IOException {
         try (InProcessCluster cluster = InProcessCluster.ofBrokers(1, 2);
                 InProcessNode copy = copyOf(cluster, 2)) {
             cluster.startInOrder(1, 2);

@@ -40,7 +40,7 @@ class MetadataRestoreTest {
     Path folder;
 
     @Test
-    void aNodeWithNewerLogsStartsOnlyAfterRecoveryAndKeepsEveryRecord() throws IOException {
+    void nodeWithLogsNewerThanItsMetadataStartsOnlyAfterRecoveryAndKeepsEveryRecord() throws IOException {
         try (InProcessCluster cluster = InProcessCluster.ofBrokers(1)) {
             Path metadata = cluster.data(1).resolve("__metadata");
             cluster.startInOrder(1);
@@ -85,7 +85,7 @@ class MetadataRestoreTest {
     }
 
     @Test
-    void aNodeThatLostItsMetadataWithoutACopyKeepsItsLogs() throws IOException {
+    void aNodeThatLostItsMetadataAndHasNoBackupKeepsItsLogs() throws IOException {
         try (InProcessCluster cluster = InProcessCluster.ofBrokers(1)) {
             Path metadata = cluster.data(1).resolve("__metadata");
             cluster.startInOrder(1);
@@ -103,7 +103,7 @@ class MetadataRestoreTest {
     }
 
     @Test
-    void aRestoredControllerExitsWhileItsBrokerKeepsRunning() throws IOException {
+    void restoredControllerRefusesToStartIfARunningBrokerHasNewerMetadata() throws IOException {
         try (InProcessCluster cluster = InProcessCluster.ofBrokers(2)) {
             cluster.startInOrder(1, 2);
             createTopic(cluster, "orders", 1);

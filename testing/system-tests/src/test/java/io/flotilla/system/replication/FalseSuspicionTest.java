@@ -77,7 +77,7 @@ class FalseSuspicionTest {
 
     /** Simulates long GC pauses and overloaded machines. */
     @Test
-    void pausesShorterThanASessionMoveNoLeader() {
+    void pausesShorterThanTheSessionTimeoutMoveNoLeader() {
         assertNoLossDuring("paused", () -> {
             List<Integer> epochs = epochs("paused");
             for (int pause = 0; pause < 2 * NODES; pause++) {

@@ -124,7 +124,7 @@ class ManyTopicsTest {
                 .count();
     }
 
-    /** Empty once ListOffsets succeeds on every partition, which requires the leader to have opened its log. */
+    /** Reports how many partitions answer ListOffsets; empty once all do, so every leader has opened its log. */
     private static String unserved() {
         Map<TopicPartition, OffsetSpec> all = new TreeMap<>();
         for (int number = 0; number < TOPICS; number++) {

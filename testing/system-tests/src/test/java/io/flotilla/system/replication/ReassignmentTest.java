@@ -62,7 +62,7 @@ class ReassignmentTest {
     void throttledReassignmentCanBeCancelled() {
         create("kept");
         try (AckedLoad load = AckedLoad.on(CLUSTER, "kept")) {
-            // More than one fetch returns, so that the new replica cannot catch up before the throttle applies.
+            // Write more than fits in one fetch, so that the new replica cannot catch up before it is throttled.
             load.valuesOf(2_000).awaitMore(1_500);
             load.valuesOf(1);
             throttle(ConfigChange.set("follower.replication.throttled.rate", "1"));

@@ -101,8 +101,8 @@ class ThrottledReassignmentTest {
     }
 
     /**
-     * A broker fetches before it is unfenced. A measurement that began with fetches in flight would count their bytes
-     * but not the time that paid for them, so the node starts at one byte per second.
+     * Restarts the node with a throttle of 1 byte/s, and raises it once the node is ready. A broker fetches before it
+     * is unfenced, and fetches that began before the measurement would look like a throttle violation.
      */
     private void restartNewNode() {
         limit(1);

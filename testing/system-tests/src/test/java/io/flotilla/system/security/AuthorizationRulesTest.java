@@ -46,7 +46,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Calls every gRPC method, Kafka API and HTTP route without credentials, without ACLs, and with exactly the ACLs of its
- * rule. A call without a rule fails.
+ * rule. The test fails if a call has no rule.
  */
 @Tag("process")
 class AuthorizationRulesTest {
@@ -60,8 +60,8 @@ class AuthorizationRulesTest {
     private static final Pattern KAFKA_DENIAL = Pattern.compile("[eE]rrorCode=(29|30|31)\\b");
 
     /**
-     * Each line is a rule, a colon, and its calls. {@code shows=TEXT} marks a filtered response, which has the text
-     * only with the ACLs. A word after a call selects another request.
+     * Each line lists the required ACLs, a colon, and the calls. With {@code shows=TEXT}, a call succeeds without the
+     * ACLs but its response omits TEXT. A word after a call selects a variant of its request.
      */
     private static final Map<String, Rule> GRPC = table("""
             public: Health/Check, Health/Watch, ServerReflection/ServerReflectionInfo

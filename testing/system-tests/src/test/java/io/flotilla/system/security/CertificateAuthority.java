@@ -6,7 +6,7 @@ import io.flotilla.system.support.Shell;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** A CA of scripts/make-certificate.sh, and the files that it has issued. */
+/** A CA that scripts/make-certificate.sh manages, and the files that it has issued. */
 record CertificateAuthority(Path folder) {
     Path ca() {
         return pem("ca");

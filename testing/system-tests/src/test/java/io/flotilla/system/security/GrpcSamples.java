@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists a node's gRPC methods, and calls any of them with a request that names one topic and one group. */
 final class GrpcSamples {
-    /** Whole requests in the text format, where the generic one would be invalid or harmful. */
+    /** Requests in protobuf text format, for methods whose generated request would be invalid or harmful. */
     private static final Map<String, String> OVERRIDES = Map.ofEntries(
             entry("ServerReflectionInfo", "list_services: '*'"),
             entry("Describe all", ""),
@@ -87,7 +87,7 @@ final class GrpcSamples {
         return methods;
     }
 
-    /** @param variant empty, or a space and a word that selects another request */
+    /** @param variant empty, or a space and a word that selects an entry of {@link #OVERRIDES} */
     Message request(MethodDescriptor<?, ?> method, String variant) throws TextFormat.ParseException {
         var marshaller = (MethodDescriptor.PrototypeMarshaller<?>) method.getRequestMarshaller();
         Message.Builder request =
@@ -133,7 +133,7 @@ final class GrpcSamples {
         };
     }
 
-    /** Sends one request, and cancels the call after its first response; a status is an ExecutionException. */
+    /** Sends one request and returns the first response. Throws ExecutionException if the call closes without one. */
     @SuppressWarnings("unchecked") // every served method takes and returns protobuf messages
     static Message first(Channel channel, MethodDescriptor<?, ?> method, Message request)
             throws ExecutionException, InterruptedException {

@@ -53,7 +53,7 @@ class KafkaReauthenticationTest {
     private static final String TOPIC = "orders";
     private static final Duration LIFETIME = Duration.ofSeconds(8);
 
-    /** The default of sasl.oauthbearer.clock.skew.seconds, for which the broker still accepts an expired token. */
+    /** How long the broker still accepts an expired token: the default of sasl.oauthbearer.clock.skew.seconds. */
     private static final Duration CLOCK_SKEW = Duration.ofSeconds(30);
 
     @BeforeAll
@@ -63,7 +63,7 @@ class KafkaReauthenticationTest {
     }
 
     @Test
-    void aProducerWithoutRetriesOutlivesItsToken() throws Exception {
+    void producerWithoutRetriesReauthenticatesAndFailsNoSendWhenItsTokenExpires() throws Exception {
         Map<String, Object> config = new HashMap<>(CLUSTER.login(USER, "OAUTHBEARER"));
         config.put("sasl.login.callback.handler.class", ShortLivedTokens.class);
         config.put("sasl.jaas.config", OAuthBearerLoginModule.class.getName() + " required;");
@@ -85,7 +85,7 @@ class KafkaReauthenticationTest {
     }
 
     @Test
-    void aLongPollThatOutlastsItsCredentialsGetsAnEmptyResponse() throws Exception {
+    void longPollReturnsNoRecordsIfThePasswordChangesWhileItWaits() throws Exception {
         String topic = "late";
         CLUSTER.fill(topic, "first");
         CLUSTER.createUser(USER);

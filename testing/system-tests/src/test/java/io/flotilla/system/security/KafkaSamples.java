@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds a request of any Kafka API from its schema, naming one topic and one group, with one element per list. */
 final class KafkaSamples {
-    /** Null where the field allows it, otherwise an empty list. */
+    /** Stands for null if the field is nullable, otherwise for an empty list. */
     private static final Object NONE = new Object();
 
     private static final List<String> EMPTY_LISTS = List.of(
@@ -43,10 +43,10 @@ final class KafkaSamples {
             "cursor",
             "upsertions");
 
-    /** By {@code API.field}, {@code parent.field} or {@code field}, in this order. The rest is zero, empty or null. */
+    /** Looked up by {@code API.field}, {@code parent.field}, then {@code field}. Others are zero, empty or null. */
     private final Map<String, Object> values = new HashMap<>();
 
-    /** @param user logs in with SaslAuthenticate */
+    /** @param user the user that the SaslAuthenticate request logs in as */
     KafkaSamples(String topic, Uuid topicId, String group, String user) {
         set(topic, "name topic topic_names resource_name subscribed_topic_names");
         set(group, "group_id group_ids groups groups_names coordinator_keys");

@@ -44,8 +44,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * One node of {@code scripts/start-cluster.sh --secure} that also accepts tokens, started before the first test of a
- * class and killed after the last. A failure prints its log and keeps its folder. Register it in a static field.
+ * One node, started by {@code scripts/start-cluster.sh --secure}, that also accepts OAuth tokens. It runs for the
+ * duration of a test class. A failure prints its log and keeps its folder. Register it in a static field.
  */
 final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestExecutionExceptionHandler {
     /** Every password starts with this, so that one search finds any of them. */

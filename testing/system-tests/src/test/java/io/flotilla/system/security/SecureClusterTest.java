@@ -274,7 +274,7 @@ class SecureClusterTest {
     }
 
     @Test
-    void aKafkaProducerWithACertificateMayBeginWithALargeRequest() throws Exception {
+    void kafkaProducerWithAClientCertificateMaySendALargeFirstRequest() throws Exception {
         Map<String, Object> config = new HashMap<>(CLUSTER.as("admin").config(CLUSTER.client()));
         config.put("enable.idempotence", false); // no InitProducerId ahead of the produce request
         config.put("retries", 0);
@@ -284,7 +284,7 @@ class SecureClusterTest {
         }
     }
 
-    /** Without TLS, a batch of this size would leave by sendfile. */
+    /** Without TLS, a batch of this size would be sent with sendfile. */
     @Test
     void aKafkaConsumerReadsALargeBatchOverTls() throws Exception {
         Map<String, Object> config = new HashMap<>(CLUSTER.as("admin").config(CLUSTER.client()));
@@ -500,7 +500,7 @@ class SecureClusterTest {
         awaitLogged("event=authentication_failed", "the password is wrong");
     }
 
-    /** Last, so that it sees what every other test made the node log. */
+    /** Runs last, so that it checks the node's log output from all other tests. */
     @Test
     @Order(Integer.MAX_VALUE)
     void noSecretIsLoggedOrDescribed() {
@@ -565,7 +565,7 @@ class SecureClusterTest {
                 open(CLUSTER.anonymous(), CLUSTER.client()), MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
-    /** A stream that stays open at the end of the topic. */
+    /** Opens a Read stream from the start of the topic. It stays open after the last record. */
     private static Iterator<ReadResponse> read(Channel channel) {
         return StreamServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(TlsClient.TIMEOUT)

@@ -48,7 +48,7 @@ class SecureKafkaFileTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "listener.name.external."})
-    void aCertificateNeverReplacesSaslAndOnlyThePrefixedKeyRequiresOne(String prefix) throws Exception {
+    void saslListenerAlwaysRequiresSaslAndHonorsSslClientAuthOnlyWithTheListenerPrefix(String prefix) throws Exception {
         var ca = new CertificateAuthority(folder.resolve("secrets"));
         var certified = new TlsClient(ca.ca(), ca.issueClient("bob", 1));
         var uncertified = new TlsClient(ca.ca(), null);

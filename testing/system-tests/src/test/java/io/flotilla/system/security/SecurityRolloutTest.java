@@ -267,7 +267,7 @@ class SecurityRolloutTest {
         return stored;
     }
 
-    /** Sends numbered records with the cluster's current client settings; {@link AckedLoad} has only plaintext. */
+    /** Sends numbered records with the current client settings, because {@link AckedLoad} supports only plaintext. */
     private final class Load implements AutoCloseable {
         private static final int PERIOD_MS = 10;
         private static final int PROGRESS = 30;
@@ -288,7 +288,7 @@ class SecurityRolloutTest {
             });
         }
 
-        /** Waits for records that are not sent yet, enough to reach every partition. */
+        /** Waits until the next 30 records, enough to reach every partition, are sent and acknowledged. */
         void awaitMore() {
             int first = numbers.get();
             Await.until("records from " + first + " on are acknowledged", TIMEOUT, () -> {
@@ -307,7 +307,7 @@ class SecurityRolloutTest {
         }
     }
 
-    /** Three combined nodes whose clients can move to other settings, which those of {@link TestCluster} cannot. */
+    /** Three combined nodes. Unlike with {@link TestCluster}, the client settings can change during a test. */
     private static final class Nodes extends LocalCluster<NodeProcess> {
         private Map<String, String> clientConfig = Map.of();
         private @Nullable Admin current;

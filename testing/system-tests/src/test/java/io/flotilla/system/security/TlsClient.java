@@ -34,7 +34,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects with TLS in each of the three protocols.
+ * Connects with TLS over gRPC, HTTP or Kafka's protocol.
  *
  * @param trusted a PEM file of CAs
  * @param identity a PEM file with a key and its certificate; null for none
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 record TlsClient(Path trusted, @Nullable Path identity) {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The keys for Flotilla's and Kafka's Java clients. */
+    /** The TLS configuration for Flotilla's and Kafka's Java clients. */
     Map<String, String> config(String servers) {
         Map<String, String> config = new TreeMap<>(Map.of(
                 "bootstrap.servers",

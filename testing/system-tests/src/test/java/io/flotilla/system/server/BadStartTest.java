@@ -107,9 +107,9 @@ class BadStartTest {
                 .contains("2 problems", "zookeeper.connect", "controller.quorum", "num.partitions=many");
     }
 
-    /** The node has loaded its metadata when it finds the directory, but must not become the active controller. */
+    /** The node finds the invalid directory after loading its metadata, but must not become the active controller. */
     @Test
-    void foreignSecondLogDirStopsTheNodeBeforeItLeadsTheQuorum() throws IOException {
+    void secondLogDirWithUnrelatedFilesStopsTheNodeBeforeItLeadsTheQuorum() throws IOException {
         Path foreign = Files.createDirectories(CLUSTER.folder().resolve("not-ours"));
         Files.writeString(foreign.resolve("thesis.txt"), "mine");
         CLUSTER.node(1).stop();
@@ -160,7 +160,7 @@ class BadStartTest {
     }
 
     @Test
-    void logDirWithForeignFilesIsRejected() throws IOException {
+    void logDirWithUnrelatedFilesIsRejected() throws IOException {
         Path foreign = Files.createDirectories(Path.of(otherPath("foreign")));
         Files.writeString(foreign.resolve("thesis.txt"), "somebody's");
         assertThat(failToStart(Map.of("log.dirs", foreign.toString(), "metadata.log.dir", otherPath("quorum"))))

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Defaults and limits from the files of a controller-only node and a broker-only node. */
+/** Defaults and limits that are set in the server.properties of a controller-only or a broker-only node. */
 @Tag("process")
 class DefaultsAndLimitsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -40,7 +40,7 @@ class DefaultsAndLimitsTest {
     }
 
     @Test
-    void brokerFileLimitsBatchesUntilADynamicDefaultOverridesIt() {
+    void staticMessageMaxBytesOfTheBrokerAppliesUntilADynamicDefaultOverridesIt() {
         CLUSTER.createTopic("sized", 1, 1);
         assertThat(produce("sized", 4_000).output()).contains("2048");
         assertConfig("sized", "max.message.bytes", "2048", Source.STATIC_BROKER_CONFIG);
@@ -55,7 +55,7 @@ class DefaultsAndLimitsTest {
     }
 
     @Test
-    void existingTopicFollowsTheControllerFileAfterARestart() {
+    void existingTopicInheritsAChangedStaticDefaultAfterTheControllerRestarts() {
         String key = "unclean.leader.election.enable";
         CLUSTER.createTopic("existing", 1, 1);
         assertConfig("existing", key, "false", Source.DEFAULT_CONFIG);
@@ -73,7 +73,7 @@ class DefaultsAndLimitsTest {
     }
 
     @Test
-    void brokerReportsTheControllersMinIsrAndWarnsAboutItsOwn() {
+    void brokerReportsTheControllersMinIsrAndWarnsThatItsOwnIsIgnored() {
         assertThat(CLUSTER.admin().describeConfigs(ConfigResource.broker(BROKER)))
                 .contains(new ConfigEntry("min.insync.replicas", "1", Source.STATIC_BROKER_CONFIG, false));
         Await.until(

@@ -64,8 +64,8 @@ class HostNamesTest {
     }
 
     /**
-     * Disables the JVM's DNS cache. Only gRPC's resolver reads the last option; if it were used, it would keep a stale
-     * address for the whole test.
+     * Disables the JVM's DNS cache. The last option affects only gRPC's own resolver: if a node used that resolver, it
+     * would cache a stale address and fail the test.
      */
     private List<String> jvmOptions() {
         return List.of(

@@ -17,7 +17,7 @@ class LocalServerTest {
     Path folder;
 
     @Test
-    void aDaemonRunsWithoutAFileAndRotatesItsLog() throws Exception {
+    void aDaemonRunsWithoutAConfigFileAndRotatesItsLog() throws Exception {
         flotilla(3, "server status");
         try {
             flotilla(

@@ -100,10 +100,10 @@ class CorruptLeaderTest {
         CLUSTER.awaitRepaired(reader, before);
     }
 
-    /** The segment is corrupted seconds after it was appended and read, while the broker remembers it as verified. */
+    /** The segment is corrupted seconds after it was read, while the broker still caches that its CRCs were valid. */
     @ParameterizedTest
     @ValueSource(strings = {"consumer", "stub"})
-    void aClosedSegmentThatWasJustVerifiedIsNotServedCorrupt(String reader) {
+    void corruptionInARecentlyVerifiedClosedSegmentIsNotServed(String reader) {
         String topic = "closed-" + reader;
         String large = "x".repeat(700_000);
         CLUSTER.createTopic(new NewTopic(topic, 1, 3).withConfigs(Map.of("segment.bytes", "1048576")));
@@ -130,7 +130,7 @@ class CorruptLeaderTest {
     }
 
     @Test
-    void corruptDirectoryFilesAreRebuiltAndUncleanElectionRestoresTheOnlyReplica() {
+    void corruptLogDirMetadataFilesAreRebuiltAndUncleanElectionRestoresTheOnlyReplica() {
         CLUSTER.createTopic("copied", 1, 3);
         CLUSTER.createTopic("single", 1, 1);
         produce("copied");

@@ -51,7 +51,7 @@ class CorruptOnlyReplicaTest {
                     "true"));
 
     @Test
-    void corruptOnlyReplicaIsKeptReadOnlyBelowTheCorruption() throws Exception {
+    void soleReplicaThatIsCorruptRejectsWritesAndServesReadsBelowTheCorruption() throws Exception {
         CLUSTER.createTopic("only", 1, 1);
         NodeProcess node = CLUSTER.node(1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "only").valuesOf(1_000)) {

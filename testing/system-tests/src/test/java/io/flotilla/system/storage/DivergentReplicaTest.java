@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A closed segment gets different records with valid CRCs, which only replica comparison can detect (R19). */
+/** One replica's records are altered but have valid CRCs, so only comparing replicas can detect it (R19). */
 @Tag("process")
 class DivergentReplicaTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -28,7 +28,7 @@ class LastDirectoryTest {
     static final TestCluster CLUSTER = TestCluster.ofNodesWithLogDirs(1, 2);
 
     static {
-        // The default is inside the first log directory, and a voter halts when it cannot fsync its Raft log.
+        // By default the Raft log is in the first log directory, whose failure would then halt the node at once.
         CLUSTER.node(1)
                 .setProperty(
                         "metadata.log.dir", CLUSTER.home(1).resolve("metadata").toString());

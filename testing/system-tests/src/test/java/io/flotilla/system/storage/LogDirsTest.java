@@ -35,7 +35,7 @@ class LogDirsTest {
     private static final int READ_ONLY_NODE = 3;
 
     private static final int READ_ONLY = 1;
-    /** The number of 8 KB records written before the failure, and again after it; 262,144 make 4 GiB. */
+    /** The number of 8 KB records written before the failure, and again after it; 262,144 write 4 GB in total. */
     private static final int RECORDS = Integer.getInteger("flotilla.process.dirs.records", 3_000);
 
     private static final int DISK_MIB = 16_384;

@@ -76,7 +76,7 @@ class OpenFilesTest {
         restart();
         assertAllIsRead();
 
-        // The cleaner holds every segment until it has replaced them all.
+        // Compaction must also stay within the limit, although it holds every segment until all are replaced.
         assertThat(CLUSTER.admin()
                         .alterConfigs(Map.of(
                                 ConfigResource.topic("deep"), List.of(ConfigChange.set("cleanup.policy", "compact")))))

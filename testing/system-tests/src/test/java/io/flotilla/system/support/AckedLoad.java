@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * chaos checker needs several objects, so that long runs of millions of records fit in the test's heap.
  */
 public final class AckedLoad implements AutoCloseable {
-    /** Record n has the value n and the key n modulo this. */
+    /** The number of keys. Record n has the value n and the key "key-" followed by {@code n % KEYS}. */
     public static final int KEYS = 97;
 
     private static final int IN_FLIGHT_MAX = 2_000;
@@ -129,13 +129,13 @@ public final class AckedLoad implements AutoCloseable {
         return this;
     }
 
-    /** Changes the rate limit; the minimum is 250. */
+    /** Changes the rate limit. The minimum is 250 records per second. */
     public AckedLoad atMost(int recordsPerSecond) {
         burst = Math.max(1, recordsPerSecond / BURSTS_PER_SECOND);
         return this;
     }
 
-    /** Sends as fast as the consumers read, up to 20,000 records per second, given their total record count. */
+    /** Sends up to 20,000 records per second, but pauses while {@code consumedRecords} lags by more than 5,000. */
     public AckedLoad pacedBy(LongSupplier consumedRecords) {
         consumed = consumedRecords;
         return atMost(20_000);

@@ -31,8 +31,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Thousands of gRPC clients on one thread. They speak HTTP/2 directly, so that they can share one large request and
- * stop reading at either layer, which stubs cannot.
+ * Thousands of gRPC clients on one thread. They speak HTTP/2 directly, so that, unlike stubs, they can share one large
+ * request and stop reading at the HTTP/2 or the TCP layer.
  */
 public final class Http2Clients implements AutoCloseable {
     private static final int PREFIX_BYTES = 5;
@@ -45,9 +45,9 @@ public final class Http2Clients implements AutoCloseable {
 
     public enum Reading {
         NORMALLY,
-        /** Reads the socket and never replenishes the window, as a stub whose application does not read. */
+        /** Reads the socket and never replenishes the window, like a stub whose application does not read. */
         WINDOW_STALLED,
-        /** Offers a large window and never reads the socket, as a frozen process. */
+        /** Offers a large window and never reads the socket, like a frozen process. */
         SOCKET_STALLED
     }
 

@@ -47,14 +47,14 @@ public final class KafkaRequests {
         return request;
     }
 
-    /** With acks=all. Names the topic both ways; each version encodes one of them. */
+    /** Uses acks=all. Sets both the topic's name and its id; each version encodes only one of them. */
     public static ProduceRequestData produce(String topic, Uuid id, MemoryRecords records) {
         ProduceRequestData request = produce(topic, -1, records);
         request.topicData().iterator().next().setTopicId(id);
         return request;
     }
 
-    /** Names the topic both ways; each version encodes one of them. */
+    /** Sets both the topic's name and its id; each version encodes only one of them. */
     public static FetchRequestData fetch(String topic, Uuid id, long offset) {
         var partition = new FetchPartition().setFetchOffset(offset).setPartitionMaxBytes(1 << 20);
         return new FetchRequestData()

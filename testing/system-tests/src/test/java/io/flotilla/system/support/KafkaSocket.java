@@ -23,7 +23,7 @@ import org.apache.kafka.common.requests.RequestUtils;
 public final class KafkaSocket implements AutoCloseable {
     private static final String CLIENT_ID = "test\nERROR forged line";
 
-    /** The length, key, version, correlation id and client id of a frame. */
+    /** The size of a frame's length prefix, API key, version, correlation id and client id. */
     public static final int HEADER_BYTES = 14 + CLIENT_ID.length();
 
     private final Socket socket;
@@ -82,7 +82,7 @@ public final class KafkaSocket implements AutoCloseable {
         return ByteBuffer.wrap(input.readNBytes(input.readInt()));
     }
 
-    /** The response to the oldest request. */
+    /** Reads the response to the oldest outstanding request. */
     public <R extends ApiMessage> R receive(Class<R> type) throws IOException {
         RequestHeaderData request = sent.remove();
         ApiKeys api = ApiKeys.forId(request.requestApiKey());

@@ -24,7 +24,7 @@ public record Release(Path directory) {
         return directory.resolve("lib");
     }
 
-    /** Loads the test classes against the release's client. Third-party classes are shared. The caller closes it. */
+    /** A loader that links the test classes to the release's client and shares the libraries. The caller closes it. */
     public URLClassLoader clientLoader() throws IOException {
         URL[] path = {
             lib().resolve("flotilla-client.jar").toUri().toURL(),

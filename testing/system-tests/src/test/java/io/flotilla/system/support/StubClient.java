@@ -34,7 +34,7 @@ import org.xerial.snappy.Snappy;
 /** A client that uses only generated stubs and messages, as any language can. The test closes it. */
 public final class StubClient implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 30;
-    /** In the future, so that retention goes by the append time. */
+    /** In the future, so that retention uses the append time instead. */
     private static final long TIMESTAMP_MS = 4_000_000_000_000L;
 
     private final ManagedChannel channel;
@@ -60,7 +60,7 @@ public final class StubClient implements AutoCloseable {
         return MetadataServiceGrpc.newBlockingStub(channel);
     }
 
-    /** A batch of records with these values, in the fields that a producer sets; the broker computes the crc. */
+    /** A batch of records with these values. Sets only the producer's fields; the broker computes the CRC. */
     public static RecordBatch.Builder batch(List<String> values) {
         RecordSet.Builder records = RecordSet.newBuilder();
         for (int i = 0; i < values.size(); i++) {

@@ -116,7 +116,6 @@ public final class TcpProxy implements AutoCloseable {
         closeQuietly(to);
     }
 
-    /** Resets both connections. */
     private static void resetBoth(Socket one, Socket other) {
         for (Socket socket : List.of(one, other)) {
             try {

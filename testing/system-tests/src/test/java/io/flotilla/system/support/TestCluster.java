@@ -90,7 +90,7 @@ public final class TestCluster extends LocalCluster<NodeProcess>
         return ofFounders(controllers, controllers, brokers);
     }
 
-    /** Like {@link #ofRoles}, but only the first controllers are initial voters; the others are not started. */
+    /** Like {@link #ofRoles}, but only the first {@code initialVoters} controllers are started as voters. */
     public static TestCluster ofFounders(int initialVoters, int controllers, int brokers) {
         return new TestCluster(
                 upTo(1, controllers), upTo(1, initialVoters), upTo(controllers + 1, controllers + brokers), false);

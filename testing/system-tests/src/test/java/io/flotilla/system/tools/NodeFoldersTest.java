@@ -26,7 +26,7 @@ class NodeFoldersTest {
 
     /** The port is taken, so that the script stops after cleaning and the test can see what is left. */
     @Test
-    void cleaningDeletesTheNodesAndNothingElse() throws Exception {
+    void cleanOptionDeletesOnlyTheNodeFolders() throws Exception {
         Path foreign = Files.writeString(folder.resolve("notes"), "mine");
         Path node = Files.createDirectories(folder.resolve("node-1/data")).getParent();
         Files.writeString(node.resolve("server.properties"), """

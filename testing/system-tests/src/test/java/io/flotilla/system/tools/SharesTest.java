@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The shares of scripts/test.sh together cover every long suite. */
+/** {@code scripts/test.sh --share N} runs one of 12 shards, called shares, which together cover every long suite. */
 class SharesTest {
     private static final List<String> ESSENTIAL = List.of(
             "class io/flotilla/system/security/AuthorizationRulesTest.java",

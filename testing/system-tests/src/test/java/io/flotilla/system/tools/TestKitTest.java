@@ -99,7 +99,7 @@ class TestKitTest {
             parent.children().forEach(nodes::add);
             assertThat(nodes).hasSize(1);
             parent.destroyForcibly();
-            // An orphan that init has not reaped counts as alive, but has no command.
+            // Check the command, because isAlive stays true for a zombie that init has not yet reaped.
             Await.until(
                     "the node exits",
                     TIMEOUT,
@@ -184,7 +184,7 @@ class TestKitTest {
         }
     }
 
-    /** Shares the user's cached third-party artifacts; io/flotilla already exists, so it stays private. */
+    /** Symlinks the entries that {@code to} lacks, to reuse cached third-party artifacts but not io/flotilla. */
     private static List<Path> linkMissing(Path from, Path to) throws IOException {
         List<Path> links = new ArrayList<>();
         try (var entries = Files.newDirectoryStream(from.toAbsolutePath())) {

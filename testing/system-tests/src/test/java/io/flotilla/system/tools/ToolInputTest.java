@@ -65,7 +65,7 @@ class ToolInputTest {
     }
 
     @Test
-    void theConsumerTakesItsSettingsFromASharedClientFile() throws Exception {
+    void consumerAcceptsACommandConfigThatAlsoHasProducerSettings() throws Exception {
         Files.writeString(folder.resolve("client"), """
                 auto.offset.reset=earliest
                 max.poll.records=1
@@ -79,7 +79,7 @@ class ToolInputTest {
     }
 
     @Test
-    void flagsOverrideTheClientFileWithAWarning() throws Exception {
+    void flagsOverrideTheCommandConfigWithAWarning() throws Exception {
         Files.writeString(folder.resolve("client"), "auto.offset.reset=latest\ngroup.id=file\n");
 
         assertThat(run(
@@ -90,7 +90,7 @@ class ToolInputTest {
     }
 
     @Test
-    void aGroupIdPropertyJoinsTheGroupAndMinusOneMeansNoLimit() throws Exception {
+    void groupIdPropertyJoinsTheGroupAndMinusOneDisablesMaxMessagesAndTimeout() throws Exception {
         Process consumer = Command.start(("console-consumer --topic orders --from-beginning --max-messages -1"
                         + " --timeout-ms -1 --consumer-property group.id=g --bootstrap-server " + CLUSTER.client(1))
                 .split(" "));
@@ -116,7 +116,7 @@ class ToolInputTest {
     }
 
     @Test
-    void aPlanWithABomIsReadFromAPipe() throws Exception {
+    void reassignmentPlanWithAByteOrderMarkIsReadFromAPipe() throws Exception {
         Files.writeString(
                 folder.resolve("plan"),
                 "\uFEFF{\"partitions\": [{\"topic\": \"orders\", \"partition\": 0, \"replicas\": [1]}]}");
@@ -141,7 +141,7 @@ class ToolInputTest {
         assertThat(run(1, consume)).contains("first\n", "offset 1", "--skip-message-on-error");
     }
 
-    /** Leaves what a broker without record validation stored: a correct CRC over bytes that are not records. */
+    /** Replaces the second batch's records with garbage under a valid CRC, which only the consumer can detect. */
     private static void overwriteSecondPayload(Path segment) throws IOException {
         CLUSTER.node(1).stop();
         byte[] bytes = Files.readAllBytes(segment);
