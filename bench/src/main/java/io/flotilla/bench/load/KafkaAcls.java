@@ -21,8 +21,8 @@ public final class KafkaAcls {
     private KafkaAcls() {}
 
     /**
-     * Grants the principal all operations on the cluster, all groups and the topics with this prefix. Adds {@code
-     * others} ACLs of other principals for similarly named topics, half of them prefixed.
+     * Grants the principal all operations on the cluster, all groups and the topics with this prefix. Adds
+     * {@code others} ACLs of other principals for similarly named topics, half of them prefixed.
      */
     public static void create(String bootstrap, String principal, String topicPrefix, int others) {
         List<AclBinding> acls = new ArrayList<>();

@@ -9,7 +9,8 @@ import io.flotilla.model.error.Invariant;
  * @param creditBytes limit on buffered batches from one leader; one response may exceed it
  * @param heartbeatNanos interval of heartbeats to the leader, regardless of other traffic
  * @param silenceNanosMax idle timeout of an open stream
- * @param openNanosMax timeout for the leader to accept a stream; longer than the idle timeout, because a newly started broker is slow to connect
+ * @param openNanosMax timeout for the leader to accept a stream; longer than the idle timeout, because a newly started
+ *     broker is slow to connect
  * @param backoff between attempts to open a stream
  */
 public record FetcherSettings(

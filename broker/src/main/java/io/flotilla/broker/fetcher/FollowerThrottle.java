@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  * (follower.replication.throttled.rate). Each fetch reserves its maximum size and is sent once the rate has covered the
  * earlier reservations. Its response refunds the unused bytes.
  *
- * <p>A replica that has reached the leader's last known high watermark is counted but never delayed: the leader may already treat it as in sync, so a delay would stall acks=all producers. ISR members and other followers
- * are not counted. Thread-safe.
+ * <p>A replica that has reached the leader's last known high watermark is counted but never delayed: the leader may
+ * already treat it as in sync, so a delay would stall acks=all producers. ISR members and other followers are not
+ * counted. Thread-safe.
  */
 public final class FollowerThrottle implements ReplicaRequestSender {
     /** Size limit of a throttled fetch: large responses for many partitions would exceed the rate in bursts. */
@@ -192,7 +193,8 @@ public final class FollowerThrottle implements ReplicaRequestSender {
     }
 
     /**
-     * Drops the reservation of a lost or stopped fetch. Only the latest reservation is refunded; refunding older ones would cause a burst of one fetch per partition after a reconnect.
+     * Drops the reservation of a lost or stopped fetch. Only the latest reservation is refunded; refunding older ones
+     * would cause a burst of one fetch per partition after a reconnect.
      */
     private void cancelReservation(PartitionId partition) {
         if (partition.equals(lastReserved)) {

@@ -82,7 +82,8 @@ record ClassicUpgrade(Group group, GroupContext context) {
     }
 
     /**
-     * The converted members. Empty if a subscription or assignment is malformed, an assignment has user data (as in Kafka Streams), or two members share a partition.
+     * The converted members. Empty if a subscription or assignment is malformed, an assignment has user data (as in
+     * Kafka Streams), or two members share a partition.
      */
     private Optional<SortedMap<String, StoredMember>> members() {
         Generation generation = classic().current();

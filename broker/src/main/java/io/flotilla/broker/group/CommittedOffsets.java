@@ -48,7 +48,8 @@ final class CommittedOffsets {
     }
 
     /**
-     * Below feature level KAFKA_PARITY, turns the commit of a negative offset into a deletion, because an older coordinator would return the negative offset to native clients.
+     * Below feature level KAFKA_PARITY, turns the commit of a negative offset into a deletion, because an older
+     * coordinator would return the negative offset to native clients.
      */
     private static OffsetCommit.Entry storable(OffsetCommit.Entry entry, GroupContext context) {
         return entry.offset().orElse(0) < 0 && context.topics().featureLevel() < FeatureRange.KAFKA_PARITY
@@ -222,7 +223,8 @@ final class CommittedOffsets {
     }
 
     /**
-     * A commit that was in flight while its partition was revoked must not overwrite the next owner's offset. A Kafka commit with the member's current epoch is exempt: Kafka applications may commit partitions they do not own.
+     * A commit that was in flight while its partition was revoked must not overwrite the next owner's offset. A Kafka
+     * commit with the member's current epoch is exempt: Kafka applications may commit partitions they do not own.
      */
     private static Optional<FlotillaError> ownedByAnother(
             OffsetCommit.Entry entry, OffsetCommit commit, @Nullable Group group, GroupContext context) {

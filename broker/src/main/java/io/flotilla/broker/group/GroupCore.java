@@ -197,7 +197,8 @@ public final class GroupCore {
     }
 
     /**
-     * Kafka's JoinGroup. An empty result means that the request is parked; a later decision then carries the response as a {@link MemberNotification.Responded}.
+     * Kafka's JoinGroup. An empty result means that the request is parked; a later decision then carries the response
+     * as a {@link MemberNotification.Responded}.
      *
      * @param requestId unique among requests and member streams; at least 1
      */

@@ -56,7 +56,8 @@ final class GroupUsage {
 
     /**
      * The memory that a group may use regardless of the limit. A failover can put a broker over its limit, and
-     * consumers must still be able to restart: a group may grow back to its size at the failover, plus one member for a rolling restart. Only loading a group raises allowances, so clients cannot inflate them.
+     * consumers must still be able to restart: a group may grow back to its size at the failover, plus one member for a
+     * rolling restart. Only loading a group raises allowances, so clients cannot inflate them.
      */
     private final class Allowance {
         private final Group group;

@@ -9,7 +9,8 @@ import java.util.Deque;
  */
 final class PatternSize {
     /**
-     * Operators, anchors and groups weigh more than literals: RE2/J recurses through instructions that consume no input, and about 5,000 in a row overflow the stack.
+     * Operators, anchors and groups weigh more than literals: RE2/J recurses through instructions that consume no
+     * input, and about 5,000 in a row overflow the stack.
      */
     private static final int OPERATOR_PARTS = 5;
 

@@ -62,7 +62,8 @@ final class Session {
     }
 
     /**
-     * Connects a KIP-848 member for one heartbeat. On its first one, assumes that it owns all its stored partitions, because the heartbeat may have been sent before it received them.
+     * Connects a KIP-848 member for one heartbeat. On its first one, assumes that it owns all its stored partitions,
+     * because the heartbeat may have been sent before it received them.
      */
     void beginPoll(String peerHost, StoredMember member) {
         if (!polls) {

@@ -7,9 +7,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The result of comparing digests of a committed offset range across replicas whose checksums are valid (R19). Committed
- * records never differ (LogMatching), so a mismatch is corruption, and only a majority of all replicas can tell which
- * replica is corrupt.
+ * The result of comparing digests of a committed offset range across replicas whose checksums are valid (R19).
+ * Committed records never differ (LogMatching), so a mismatch is corruption, and only a majority of all replicas can
+ * tell which replica is corrupt.
  *
  * @param mismatched brokers that differ from the majority, ascending; without a majority, all that were compared
  * @param hasMajority whether a majority of all replicas agrees

@@ -202,8 +202,8 @@ public final class LeaderState {
     }
 
     /**
-     * Whether the ISR has confirmed that this broker was still the leader when the round started. Below min ISR, confirmation by the ISR
-     * proves nothing, because an ELR member can be elected without it (R6).
+     * Whether the ISR has confirmed that this broker was still the leader when the round started. Below min ISR,
+     * confirmation by the ISR proves nothing, because an ELR member can be elected without it (R6).
      */
     public boolean isReadRoundConfirmed(long queryRound) {
         return !guard.fenced()

@@ -66,7 +66,9 @@ final class WriteGuard {
     }
 
     /**
-     * Only the controller can complete a planned drain. Once it has been silent for a session timeout and the drain has timed out, the leader accepts writes again unless it is isolated (R13), and restarts the drain when the controller returns. If a resignation sent earlier still takes effect, the new leader's epoch fences this one.
+     * Only the controller can complete a planned drain. Once it has been silent for a session timeout and the drain has
+     * timed out, the leader accepts writes again unless it is isolated (R13), and restarts the drain when the
+     * controller returns. If a resignation sent earlier still takes effect, the new leader's epoch fences this one.
      */
     void onContacts(long nowNanos, LastContactTimes contacts) {
         boolean silent = nowNanos - contacts.controllerHeardAtNanos() >= settings.sessionNanos();

@@ -42,7 +42,8 @@ public final class AppliedMetadata {
     }
 
     /**
-     * Completes with an image of at least this revision: immediately if it is already applied, and otherwise on the loop. Cancel the future to stop waiting.
+     * Completes with an image of at least this revision: immediately if it is already applied, and otherwise on the
+     * loop. Cancel the future to stop waiting.
      */
     public CompletableFuture<MetadataImage> reached(long revision) {
         CompletableFuture<MetadataImage> future = new CompletableFuture<>();

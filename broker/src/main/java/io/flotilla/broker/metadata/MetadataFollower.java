@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps this broker's metadata equal to a prefix of the controller's history. Follows one quorum node, and fails over
- * to the next if the stream breaks, times out, is stale or violates the protocol. Confined to its loop; its creator starts and stops it.
+ * to the next if the stream breaks, times out, is stale or violates the protocol. Confined to its loop; its creator
+ * starts and stops it.
  */
 public final class MetadataFollower {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);

@@ -23,7 +23,8 @@ public interface CallMemory {
     }
 
     /**
-     * Keeps the current request's memory reserved, even beyond the end of the call. Call it at most once, within {@code onMessage}.
+     * Keeps the current request's memory reserved, even beyond the end of the call. Call it at most once, within
+     * {@code onMessage}.
      *
      * @return releases the memory; must be run, on any thread
      */
@@ -32,14 +33,16 @@ public interface CallMemory {
     }
 
     /**
-     * Makes each request wait until its overhead can be reserved in addition to its bytes. Call it when the call starts.
+     * Makes each request wait until its overhead can be reserved in addition to its bytes. Call it when the call
+     * starts.
      *
      * @param overheadBytes maps a request's length to the most additional memory that serving it takes
      */
     default void reserveOverhead(LongUnaryOperator overheadBytes) {}
 
     /**
-     * Reduces the overhead that is reserved for the current request to what it needs. Call it within {@code onMessage}, before {@link #retainRequest}.
+     * Reduces the overhead that is reserved for the current request to what it needs. Call it within {@code onMessage},
+     * before {@link #retainRequest}.
      *
      * @return the part of {@code overheadBytes} that is not reserved
      */

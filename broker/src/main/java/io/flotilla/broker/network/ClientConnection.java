@@ -135,9 +135,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         super.onSettingsRead(ctx, settings);
     }
 
-    /**
-     * Refills stream windows, which the acknowledged settings may have shrunk to zero. Netty does not do that.
-     */
+    /** Refills stream windows, which the acknowledged settings may have shrunk to zero. Netty does not do that. */
     @Override
     public void onSettingsAckRead(ChannelHandlerContext ctx) throws Http2Exception {
         super.onSettingsAckRead(ctx);

@@ -24,7 +24,8 @@ final class Http2Output {
     static final int REGION_BYTES_MIN = 64 << 10;
 
     /**
-     * Counts file regions by their size. Netty's default counts them as 0 bytes, so one stream could queue its whole window ahead of other streams and pings. Must be set before a channel's first write.
+     * Counts file regions by their size. Netty's default counts them as 0 bytes, so one stream could queue its whole
+     * window ahead of other streams and pings. Must be set before a channel's first write.
      */
     static final MessageSizeEstimator COUNTING_REGIONS = () -> {
         MessageSizeEstimator.Handle others = DefaultMessageSizeEstimator.DEFAULT.newHandle();

@@ -179,9 +179,7 @@ public final class MemoryBudget {
         largest.evict("it held the most memory, " + largest.charged + " bytes");
     }
 
-    /**
-     * @param newestFirst set when a closed connection freed the memory: the oldest waiters may be dead too
-     */
+    /** @param newestFirst set when a closed connection freed the memory: the oldest waiters may be dead too */
     private void grantWaiting(boolean newestFirst) {
         long grantable = Math.max(GUARANTEED_BYTES, (poolBytes - reservedBytes) / 2);
         if (waiting.isEmpty() || (overdraft != null && smallestWaitingBytes > grantable)) {

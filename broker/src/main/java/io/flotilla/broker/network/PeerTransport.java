@@ -22,8 +22,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * Lets one gRPC method of the internal listener copy batches from the log straight into the outgoing buffer. gRPC's framer takes
- * only arrays, which costs two more copies. Thread-safe; holds nothing to close.
+ * Lets one gRPC method of the internal listener copy batches from the log straight into the outgoing buffer. gRPC's
+ * framer takes only arrays, which costs two more copies. Thread-safe; holds nothing to close.
  *
  * <p>Add it to the server builder as an interceptor, and call {@link #onAccepted} for each connection.
  */

@@ -19,7 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Applies byte-rate quotas to an authenticated call: it stops reading requests while over the produce quota, and reports that it is not ready for responses while over the consume quota. Thread-safe.
+ * Applies byte-rate quotas to an authenticated call: it stops reading requests while over the produce quota, and
+ * reports that it is not ready for responses while over the consume quota. Thread-safe.
  */
 final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream> {
     private static final Set<String> PRODUCING = Set.of("Produce", "Publish", "PublishStream");

@@ -213,7 +213,8 @@ public final class Authenticator {
     }
 
     /**
-     * The user's credential, or else a decoy that no password matches and that is the same on every broker. Call it within {@link #attempt}.
+     * The user's credential, or else a decoy that no password matches and that is the same on every broker. Call it
+     * within {@link #attempt}.
      */
     public ScramCredential credentialOrDecoy(String user, ScramMechanism mechanism) {
         ScramCredential decoy = decoys().credential(user, mechanism); // always computed, to keep the timing equal

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * inactive once the client has been sent its high watermark and fetches from there. It becomes active again when its
  * watch reports a change, a request names it, or the metadata changes.
  *
- * <p>A fetch without a session uses one that is never cached. Used by one request at a time, and closed by the {@link
- * FetchSessionCache}.
+ * <p>A fetch without a session uses one that is never cached. Used by one request at a time, and closed by the
+ * {@link FetchSessionCache}.
  */
 final class FetchSession {
     private static final Comparator<SessionPartition> READ_ORDER =

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file that {@code flotilla storage format} leaves in each of a node's directories. It holds what Kafka's {@code
- * kafka-storage.sh} records outside server.properties: the cluster id and the initial controllers.
+ * The file that {@code flotilla storage format} leaves in each of a node's directories. It holds what Kafka's
+ * {@code kafka-storage.sh} records outside server.properties: the cluster id and the initial controllers.
  */
 public final class StorageBootstrap {
     /** A log directory that holds only this file still counts as empty; see DirectoryMetadata. */

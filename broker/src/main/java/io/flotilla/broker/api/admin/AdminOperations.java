@@ -67,7 +67,8 @@ import java.util.function.Supplier;
 
 /**
  * Runs authorized administrative requests. Metadata changes go to the active controller, replica operations to the
- * brokers that host the replicas. The response to a metadata change waits up to 2 s for this broker to apply the change, so that clients read their own writes. Thread-safe; never blocks.
+ * brokers that host the replicas. The response to a metadata change waits up to 2 s for this broker to apply the
+ * change, so that clients read their own writes. Thread-safe; never blocks.
  */
 final class AdminOperations {
     private final ControllerForwarder controller;

@@ -17,7 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Rejects a min.compaction.lag.ms above max.compaction.lag.ms. Checked on the broker, because a new controller check would change how old commands replay. If concurrent requests still cause a conflict, the minimum wins.
+ * Rejects a min.compaction.lag.ms above max.compaction.lag.ms. Checked on the broker, because a new controller check
+ * would change how old commands replay. If concurrent requests still cause a conflict, the minimum wins.
  */
 final class ConfigConflicts {
     private static final Set<String> KEYS =

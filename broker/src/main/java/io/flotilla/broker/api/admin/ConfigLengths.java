@@ -7,7 +7,8 @@ import io.flotilla.proto.v1.CreateTopicsRequest;
 import java.util.Optional;
 
 /**
- * Limits the length of config keys and values, since even a valid number can have any number of leading zeros. Checked on the broker, so that oversized requests stay out of the Raft log and old commands replay unchanged.
+ * Limits the length of config keys and values, since even a valid number can have any number of leading zeros. Checked
+ * on the broker, so that oversized requests stay out of the Raft log and old commands replay unchanged.
  */
 public final class ConfigLengths {
     public static final int CHARS_MAX = 256;

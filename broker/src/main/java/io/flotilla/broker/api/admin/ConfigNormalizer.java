@@ -10,7 +10,8 @@ import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.NewTopic;
 
 /**
- * Rewrites config values in canonical form, accepting the spellings that Kafka accepts. Runs on the broker, so that controllers of different versions all parse the same text. Stateless.
+ * Rewrites config values in canonical form, accepting the spellings that Kafka accepts. Runs on the broker, so that
+ * controllers of different versions all parse the same text. Stateless.
  */
 final class ConfigNormalizer {
     private ConfigNormalizer() {}

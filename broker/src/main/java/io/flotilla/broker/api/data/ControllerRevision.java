@@ -10,7 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the active controller's metadata revision, to distinguish a topic that does not exist from one that this broker has not learned of yet. At most one request is in flight; callers that arrive meanwhile share the next one, so the revision is always read after the call. Thread-safe.
+ * Reads the active controller's metadata revision, to distinguish a topic that does not exist from one that this broker
+ * has not learned of yet. At most one request is in flight; callers that arrive meanwhile share the next one, so the
+ * revision is always read after the call. Thread-safe.
  */
 public final class ControllerRevision implements Supplier<CompletableFuture<Long>> {
     /** The result when no controller responds in time. */

@@ -40,7 +40,8 @@ public record DataPath(
     }
 
     /**
-     * Throws if the operation is denied, and otherwise returns the callback for the partition lookup. If the topic id is still unknown, that callback repeats the ACL check after the lookup.
+     * Throws if the operation is denied, and otherwise returns the callback for the partition lookup. If the topic id
+     * is still unknown, that callback repeats the ACL check after the lookup.
      */
     ResultCallback<Partition> authorize(
             CallContext caller, AclOperation operation, TopicReference topic, ResultCallback<Partition> reply) {

@@ -83,7 +83,8 @@ public final class FetchApi {
     }
 
     /**
-     * Fetches from one partition without waiting, and starts the watch for its next change. Usually bypasses the partition loop and runs the callback before returning, but the callback may also run later.
+     * Fetches from one partition without waiting, and starts the watch for its next change. Usually bypasses the
+     * partition loop and runs the callback before returning, but the callback may also run later.
      */
     public void poll(PollParams poll, CallContext caller, long nowNanos, PartitionWatch watch, PollCallback callback) {
         int maxBytes = Math.min(poll.maxBytes(), settings.fetchBytesMax());

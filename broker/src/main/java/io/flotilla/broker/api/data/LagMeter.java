@@ -30,8 +30,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /**
- * Measures the consumer lag of given offsets in partitions that this broker leads. Each query costs an end offset lookup, plus one
- * batch header read if it lags, and fails independently. Thread-safe.
+ * Measures the consumer lag of given offsets in partitions that this broker leads. Each query costs an end offset
+ * lookup, plus one batch header read if it lags, and fails independently. Thread-safe.
  */
 public final class LagMeter {
     /** Shorter than the requesting broker's timeout, so that one slow partition does not fail the request. */

@@ -10,8 +10,8 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.time.Clock;
 
 /**
- * Detects that this broker has lost contact with the cluster and may no longer lead its partitions (R13). Thread-safe; does
- * not wait for the partition loops.
+ * Detects that this broker has lost contact with the cluster and may no longer lead its partitions (R13). Thread-safe;
+ * does not wait for the partition loops.
  *
  * @param sessionNanos broker.session.timeout.ms
  */
@@ -55,9 +55,7 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
                         .isPresent();
     }
 
-    /**
-     * In the failover window, whether all followers are silent, and the controller too for two session timeouts.
-     */
+    /** In the failover window, whether all followers are silent, and the controller too for two session timeouts. */
     public boolean hearsNoNode(MetadataImage image) {
         return isFailoverWindow()
                 && isOlder(contacts.controllerHeardAtNanos(), 2 * sessionNanos)

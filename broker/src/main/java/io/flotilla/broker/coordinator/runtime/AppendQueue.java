@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * Appends the records of a shard's operations in order, and defers each response until its own records and all earlier
  * ones are committed (R18). Loop thread only.
  *
- * <p>Operations that arrive while no further append may be sent share the next append, and so one fsync. An
- * append is sent only after the previous one is in the local log, so a failure cannot leave a gap. An append that the
- * partition rejects as OVERLOADED is retried; any other failure is reported to the owner, which closes the queue.
+ * <p>Operations that arrive while no further append may be sent share the next append, and so one fsync. An append is
+ * sent only after the previous one is in the local log, so a failure cannot leave a gap. An append that the partition
+ * rejects as OVERLOADED is retried; any other failure is reported to the owner, which closes the queue.
  */
 final class AppendQueue {
     private final ShardLog log;

@@ -106,9 +106,7 @@ final class LoadBalancing {
         }
     }
 
-    /**
-     * Marks the visited cohorts as final: no chain leads out of them, or to a member with two fewer partitions.
-     */
+    /** Marks the visited cohorts as final: no chain leads out of them, or to a member with two fewer partitions. */
     private void settle(Cohort source, boolean[] reached) {
         settled[source.number()] = true;
         for (int cohort = 0; cohort < reached.length; cohort++) {

@@ -56,7 +56,8 @@ final class Member {
     }
 
     /**
-     * The topics of which the member has a partition. Topics in which it has gained partitions come first, because reassigning a partition that moves anyway costs nothing.
+     * The topics of which the member has a partition. Topics in which it has gained partitions come first, because
+     * reassigning a partition that moves anyway costs nothing.
      */
     List<Integer> topicsToGive() {
         List<Integer> gained = new ArrayList<>();

@@ -107,7 +107,8 @@ final class RackExchange {
     }
 
     /**
-     * After a failed search, excludes the visited cohorts from later searches if all partitions that moved to them are local: no augmenting path can then leave them or end in them.
+     * After a failed search, excludes the visited cohorts from later searches if all partitions that moved to them are
+     * local: no augmenting path can then leave them or end in them.
      */
     private void exhaust(List<Step> steps) {
         if (steps.stream().allMatch(step -> remote.get(step.cohort().number()).isEmpty())) {

@@ -266,7 +266,8 @@ public final class ClassicGroup {
     }
 
     /**
-     * Stores the new ids of restarted static members before they learn them. Otherwise the next coordinator would load the old id and reject the member with FENCED_INSTANCE_ID, which clients treat as fatal.
+     * Stores the new ids of restarted static members before they learn them. Otherwise the next coordinator would load
+     * the old id and reject the member with FENCED_INSTANCE_ID, which clients treat as fatal.
      */
     private void storeStaticMemberIds(ClassicEffects effects) {
         List<ClassicMember> renamed = new ArrayList<>();

@@ -60,9 +60,7 @@ public final class ConsumerProtocol {
         return read(assignment, ConsumerProtocol::partitions);
     }
 
-    /**
-     * As {@link #partitions}, but absent if there is user data. Zero-length input means no partitions.
-     */
+    /** As {@link #partitions}, but absent if there is user data. Zero-length input means no partitions. */
     public static Optional<SortedMap<String, List<Integer>>> plainPartitions(ByteString assignment) {
         if (assignment.isEmpty()) {
             return Optional.of(new TreeMap<>());

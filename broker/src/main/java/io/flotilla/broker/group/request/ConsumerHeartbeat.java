@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Kafka's ConsumerGroupHeartbeat (KIP-848): the request with which a Kafka consumer joins, acknowledges assignments and leaves. An absent field means that its value is unchanged.
+ * Kafka's ConsumerGroupHeartbeat (KIP-848): the request with which a Kafka consumer joins, acknowledges assignments and
+ * leaves. An absent field means that its value is unchanged.
  *
  * @param memberEpoch the last one that the member received, or one of the constants
  * @param regex an empty one removes the pattern

@@ -1,5 +1,6 @@
 package io.flotilla.broker.partition.request;
 
+/** Selects the offset that a ListOffsets request returns. */
 public enum OffsetSpec {
     /** The log start offset. */
     EARLIEST,

@@ -27,8 +27,8 @@ final class ProtobufOnlyRegion implements RegionBytes {
     }
 
     /**
-     * Verifies the batches, and converts them if any is Kafka-encoded. Blocks, so it must not run on an event loop. Throws what
-     * {@link VerifiedSlice#of} and {@link BatchConversion#convert} throw.
+     * Verifies the batches, and converts them if any is Kafka-encoded. Blocks, so it must not run on an event loop.
+     * Throws what {@link VerifiedSlice#of} and {@link BatchConversion#convert} throw.
      */
     void prepare(RequestEvents events) {
         VerifiedSlice verified = VerifiedSlice.of(slice);

@@ -43,8 +43,8 @@ public final class SimulatedDisk implements Disk {
     }
 
     /**
-     * Lets this many more modifications or fsyncs succeed, then fails the power. All later ones throw {@link
-     * PowerLostError}, until {@link #restorePower}.
+     * Lets this many more modifications or fsyncs succeed, then fails the power. All later ones throw
+     * {@link PowerLostError}, until {@link #restorePower}.
      *
      * @param hook runs when the power fails, and is expected to {@link #crash} the disk
      */

@@ -29,8 +29,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A group member in its own JVM, which leaves the group on SIGTERM. It flushes each poll to a history file
- * before the records can be committed.
+ * A group member in its own JVM, which leaves the group on SIGTERM. It flushes each poll to a history file before the
+ * records can be committed.
  */
 final class GroupReader implements ConsumerRebalanceListener {
     private static final int POLLS_PER_MANUAL_COMMIT = 5;
