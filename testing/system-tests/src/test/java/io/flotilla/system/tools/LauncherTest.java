@@ -194,7 +194,7 @@ class LauncherTest {
     void startClusterVerifiesAFirstWriteAndDeletesItsTopic() throws Exception {
         Map<String, String> where =
                 Map.of("FLOTILLA_CLUSTER", folder.resolve("cluster").toString());
-        int port = FreePorts.take(3).get(0);
+        int port = FreePorts.takeConsecutive(4);
         try {
             Shell.Run start =
                     Shell.run(where, SCRIPTS + "/start-cluster.sh --nodes 1 --timeout 120 --base-port " + port);
