@@ -158,14 +158,14 @@ public final class Admin implements AutoCloseable {
                 .toList();
     }
 
-    /** Elects leaders for one or more partitions. A preferred leader takes over once the current leader has drained. */
+    /** Elects partition leaders. In a preferred election, the old leader first finishes its pending writes. */
     public List<ElectionOutcome> electLeaders(ElectionKind kind, Collection<TopicPartition> partitions) {
         return elect(ElectLeadersRequest.newBuilder()
                 .setType(OperationMessages.message(kind))
                 .addAllTopics(OperationMessages.message(partitions)));
     }
 
-    /** Elects leaders for all partitions, and returns only those that change or fail. */
+    /** Elects leaders for all partitions, and returns only the leader changes and failures. */
     public List<ElectionOutcome> electLeadersOfAll(ElectionKind kind) {
         return elect(ElectLeadersRequest.newBuilder()
                 .setType(OperationMessages.message(kind))

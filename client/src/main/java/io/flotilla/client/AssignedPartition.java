@@ -48,7 +48,7 @@ final class AssignedPartition {
     /** The offset after the corrupt batch at the position, {@link #NO_OFFSET} if unknown. */
     private long corruptBatchEnd = NO_OFFSET;
 
-    /** The application was told that the topic was deleted, so its next seek refers to the current topic. */
+    /** Poll reported that the topic was deleted, so the next seek applies to any new topic of that name. */
     private boolean deletionReported;
 
     private FetchEvent.@Nullable Region region;
@@ -68,7 +68,7 @@ final class AssignedPartition {
         return name;
     }
 
-    /** Includes the topic id if the group assigned the partition. */
+    /** The partition's name and, if the group assigned it, its topic id. */
     GroupPartition identity() {
         return identity;
     }
@@ -223,7 +223,7 @@ final class AssignedPartition {
         at = next.end();
         long corruptEnd = defect == null ? NO_OFFSET : endOfCorruptBatch(batches);
         if (corruptEnd != NO_OFFSET && corruptEnd <= position) {
-            return; // already skipped: the broker sent it because its corrupt last offset covers the position
+            return; // the position is past this batch; the broker resent it because its last offset is corrupt
         }
         require(defect);
         if (next.isControl() || next.nextOffset() <= position) {
@@ -231,7 +231,7 @@ final class AssignedPartition {
         } else {
             RecordReader reader = RecordReader.of(next);
             while (reader.next()) {
-                // A defect after the last record must be found before the position moves past the batch.
+                // Validates the whole batch first, so that no record of a corrupt batch is returned.
             }
             reader.rewind();
             records = reader;
@@ -262,7 +262,10 @@ final class AssignedPartition {
         }
     }
 
-    /** Trusts only offsets whose checksum matches. A log has no gaps, so the next batch starts where this one ends. */
+    /**
+     * Returns the offset after the corrupt batch, or NO_OFFSET if unknown. Takes it from that batch if its checksums
+     * match, else from the base offset of the next batch.
+     */
     private long endOfCorruptBatch(ByteBuffer batches) {
         BatchView corrupt = batch;
         if (corrupt == null) {
@@ -290,7 +293,7 @@ final class AssignedPartition {
         return deletionReported;
     }
 
-    /** The exception to throw for the failure. Clears the failure if the partition is missing: it may be created. */
+    /** Returns the exception for poll. Clears an unknown-partition failure, since the topic may be created later. */
     RuntimeException reportFailure() {
         FetchEvent.Failure cause = Objects.requireNonNull(failure);
         FlotillaError error = cause.error();

@@ -50,7 +50,7 @@ final class ClientEngine {
         return new GrpcFetchTransport(network.channels(), loop, checkCrcs);
     }
 
-    /** With acks=0 a record is complete once gRPC has it, so it must not wait in a task of the event loop. */
+    /** With acks=0, calls gRPC directly instead of from the event loop, since the records complete right after. */
     ProduceTransport produces(Acks acks) {
         return new GrpcProduceTransport(
                 network.channels(), loop, acks == Acks.NONE ? Runnable::run : network.eventLoop());

@@ -183,7 +183,7 @@ final class Commits {
         return auto;
     }
 
-    /** Offsets do not expire while the group has members, so only a member may leave out an unchanged position. */
+    /** A group member skips unchanged positions. A non-member commits them again, since its offsets can expire. */
     private boolean needsCommit(AssignedPartition partition) {
         return incarnation.getAsInt() == OffsetCommits.NO_INCARNATION
                 ? partition.position() != AssignedPartition.NO_OFFSET

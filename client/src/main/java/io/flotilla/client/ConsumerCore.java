@@ -118,16 +118,12 @@ final class ConsumerCore {
         return lookup;
     }
 
-    /** Loop thread only. Empty without group.id. */
+    /** Empty without group.id. Any thread may call this, but only the loop may use the result. */
     Optional<GroupCore> group() {
         return Optional.ofNullable(group);
     }
 
-    /**
-     * Loop thread only.
-     *
-     * @throws io.flotilla.model.error.FlotillaException INVALID_GROUP_ID without group.id
-     */
+    /** Like {@link #group}, but throws a FlotillaException with INVALID_GROUP_ID if group.id is not set. */
     GroupCore requireGroup() {
         GroupCore core = group;
         if (core == null) {

@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The application thread's side of group membership. Reconciles the owned partitions with the coordinator's target
- * assignment, calls the rebalance listener and reports the result. Only partitions that move are revoked: after their
- * auto-commit, and before new ones are assigned.
+ * assignment, calls the rebalance listener and reports the result. Only partitions that move are revoked. They are auto-committed first, and revoked before new ones are assigned.
  */
 final class GroupMember {
     private static final ConsumerRebalanceListener NO_LISTENER = new ConsumerRebalanceListener() {
@@ -58,7 +57,7 @@ final class GroupMember {
         this.timeoutMs = config.apiTimeoutMs();
     }
 
-    /** The member incarnation to which commits belong. */
+    /** The {@link GroupSnapshot#incarnation} to commit in; NO_INCARNATION without a subscription. */
     int incarnation() {
         return subscribed ? incarnation : OffsetCommits.NO_INCARNATION;
     }
@@ -174,7 +173,7 @@ final class GroupMember {
         owned.putAll(added);
         positions.begin(added.values());
         reportOwned();
-        // Not if it keeps partitions: a listener that passes its argument to seekToEnd would skip their records.
+        // Passes an empty set only if nothing is owned: to seekToEnd, an empty set means all assigned partitions.
         if (!added.isEmpty() || (rebalancing && !pending && owned.isEmpty())) {
             rebalancing = false;
             listener.onPartitionsAssigned(new TreeSet<>(added.keySet()));

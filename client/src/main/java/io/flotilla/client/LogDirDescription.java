@@ -51,7 +51,7 @@ public record LogDirDescription(
      * @param last the results of that pass
      * @param present the pass in progress; empty between passes
      * @param damagedLogs logs found corrupt while online, by the scrubber or any other reader
-     * @param differentLogs times a log diverged from another replica although both were readable; counted once per pass
+     * @param differentLogs how often a readable log differed from another replica; each log counts once per pass
      */
     public record Scrub(
             Optional<Instant> lastEnd,

@@ -100,8 +100,7 @@ final class Positions {
     }
 
     /**
-     * Continues at an offset. The offset belongs to the same topic id as the previous position, unless it is 0, which
-     * skips nothing in any topic, or the application knows that the topic was deleted.
+     * Seeks to an offset of the same topic id as the previous position. Accepts a re-created topic only if the offset is 0, which skips no records, or if poll has already reported the deletion.
      */
     void seek(TopicPartition partition, long offset, int lastEpoch) {
         boolean sameTopic = offset > 0 && !get(partition).isDeletionReported();

@@ -105,7 +105,7 @@ public final class Producer implements AutoCloseable {
      *     INVALID_REQUEST after close
      */
     public CompletableFuture<RecordMetadata> send(ProducerRecord record, @Nullable Callback callback) {
-        if (plugins.interceptors().isEmpty()) { // interceptors keep the record on the heap until it is acknowledged
+        if (plugins.interceptors().isEmpty()) { // avoids retaining the record until it is acknowledged
             return enqueue(record, callback == null ? NO_CALLBACK : callback);
         }
         ProducerRecord intercepted = interceptors.onSend(record);
@@ -218,8 +218,7 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Rejects new records, waits up to the timeout for outstanding ones, then fails the rest: NOT_APPLIED if they were
-     * never sent, else UNKNOWN.
+     * Rejects new records, waits up to the timeout for outstanding ones, then fails the rest: UNKNOWN if an attempt may have been appended, else NOT_APPLIED.
      *
      * @throws FlotillaException if the thread is interrupted while records are outstanding. They fail, the producer is
      *     closed, and the interrupt flag stays set

@@ -29,7 +29,7 @@ final class RecordSource {
     /** Events held for partitions that have since resumed. Read before the buffer. */
     private final Deque<FetchEvent> resumed = new ArrayDeque<>();
 
-    /** Partitions that cannot be read, in the order in which their failures are thrown next. */
+    /** Partitions that cannot be read. Their failures are thrown in round-robin order. */
     private final Deque<AssignedPartition> failed = new ArrayDeque<>();
 
     /** The last poll threw a failure, so the next one may return records of other partitions. */
@@ -44,8 +44,7 @@ final class RecordSource {
     }
 
     /**
-     * Adds buffered records, up to max.poll.records. While a partition is failed, throws unless the previous call threw
-     * and other partitions have records: neither the failure nor those partitions starve.
+     * Adds buffered records, up to max.poll.records. While a partition is failed, calls alternate between throwing its failure and returning the records of other partitions, if there are any.
      */
     void collect(PolledRecords records) {
         if (!threwLast) {

@@ -72,7 +72,7 @@ public final class SecurityAdmin {
     /**
      * Creates a user or replaces its password, for both SCRAM mechanisms. The password itself is not sent.
      *
-     * @param iterations of PBKDF2, 4,096 to 16,384
+     * @param iterations the PBKDF2 iteration count, 4,096 to 16,384
      */
     public void setPassword(String user, String password, int iterations) {
         ScramCredential.checkIterations(iterations);

@@ -31,7 +31,7 @@ public final class SecurityConfig {
             Map.entry(Login.TOKEN_URL, ""),
             Map.entry(Login.CALLBACK_HANDLER, ""),
             Map.entry(Login.JWT_RETRIEVER, "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever"),
-            // Kafka's client parses its token with these two; this one sends it unread.
+            // Accepted for compatibility with Kafka, but unused: this client does not parse the token.
             Map.entry("sasl.oauthbearer.sub.claim.name", "sub"),
             Map.entry("sasl.oauthbearer.scope.claim.name", "scope"));
 

@@ -30,7 +30,6 @@ final class Waits {
         return deadline - core.clock().nanos();
     }
 
-    /** @throws WakeupException if a wakeup is pending */
     void throwIfWokenUp() {
         if (core.buffer().takeWakeup()) {
             throw new WakeupException();

@@ -1,6 +1,6 @@
 package io.flotilla.client;
 
-/** Thrown by a call that another thread aborted with {@link Consumer#wakeup}. */
+/** Thrown by a blocking consumer call after {@link Consumer#wakeup}, or if its thread is interrupted. */
 public final class WakeupException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

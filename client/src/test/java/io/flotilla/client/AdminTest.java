@@ -62,7 +62,7 @@ class AdminTest {
     }
 
     @Test
-    void validationCreatesNothing() {
+    void validateTopicsCreatesNoTopic() {
         assertThat(admin.validateTopics(List.of(new NewTopic("songs", 1, 1)))
                         .get(0)
                         .succeeded())

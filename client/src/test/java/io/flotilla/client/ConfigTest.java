@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ConfigTest {
-    /** The backoffs are shorter, for fast failover, and there is no default broker list. */
+    /** Defaults that differ from Kafka's: shorter backoffs, no broker list, and SCRAM instead of GSSAPI. */
     private static final Set<String> UNLIKE_KAFKA = Set.of(
             "retry.backoff.ms", "retry.backoff.max.ms", "reconnect.backoff.ms", "bootstrap.servers", "sasl.mechanism");
 
@@ -35,17 +35,17 @@ class ConfigTest {
     }
 
     @Test
-    void producerDefaultsAreKafkas() {
+    void producerDefaultsMatchKafka() {
         assertKafkas(ProducerConfig.defaults(), org.apache.kafka.clients.producer.ProducerConfig.configDef());
     }
 
     @Test
-    void consumerDefaultsAreKafkas() {
+    void consumerDefaultsMatchKafka() {
         assertKafkas(ConsumerConfig.defaults(), org.apache.kafka.clients.consumer.ConsumerConfig.configDef());
     }
 
     @Test
-    void adminDefaultsAreKafkas() {
+    void adminDefaultsMatchKafka() {
         assertKafkas(AdminConfig.defaults(), org.apache.kafka.clients.admin.AdminClientConfig.configDef());
     }
 
@@ -187,7 +187,7 @@ class ConfigTest {
     }
 
     @Test
-    void theDefaultsOfPropertiesApply() {
+    void inheritedDefaultsOfAPropertiesObjectAreRead() {
         Properties defaults = new Properties();
         defaults.putAll(config("linger.ms", "1", "user.home", "/home/app"));
         Properties properties = new Properties(defaults);

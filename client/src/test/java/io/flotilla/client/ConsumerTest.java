@@ -74,7 +74,7 @@ class ConsumerTest {
     }
 
     @Test
-    void consumerRecordKeepsTheComponentsThatRecordPatternsMatch() {
+    void consumerRecordComponentsAreStableSoThatRecordPatternsKeepCompiling() {
         assertThat(ConsumerRecord.class.getRecordComponents())
                 .extracting(RecordComponent::getName)
                 .containsExactly("topicPartition", "offset", "timestampMs", "leaderEpoch", "key", "value", "headers");

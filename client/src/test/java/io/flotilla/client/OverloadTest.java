@@ -38,7 +38,7 @@ class OverloadTest {
             FlotillaError.notApplied(ErrorCode.OVERLOADED, "at the limit").withRetryAfterMs(RETRY_AFTER_MS);
 
     @Test
-    void rejectedCallsAreRetriedAfterTheDelayThatTheBrokerNames() {
+    void rejectedCallsAreRetriedAfterTheBrokersRetryDelay() {
         assertRetries(StatusErrors.toStatus(OVERLOADED), RETRY_AFTER_MS);
     }
 

@@ -77,7 +77,7 @@ class PartitionFailureTest {
 
     @ParameterizedTest
     @EnumSource(Damage.class)
-    void seekingToTheNamedOffsetSkipsOnlyCorruptBatches(Damage damage) {
+    void seekingToTheExceptionsNextOffsetSkipsOnlyCorruptBatches(Damage damage) {
         produceBatches(FIRST, 1, 3, 2, 2);
         cluster.damage(TOPIC, 0, 1, damage);
         cluster.damage(TOPIC, 0, 4, damage);
@@ -187,7 +187,7 @@ class PartitionFailureTest {
     }
 
     @Test
-    void offsetsReferToTheDeletedTopicUntilPollHasReportedIt() {
+    void seekAndCommitApplyToARecreatedTopicOnlyAfterPollReportsTheDeletion() {
         produceBatches(FIRST, 3);
         try (Consumer consumer = consumer("earliest", FIRST)) {
             assertThat(poll(consumer)).hasSize(3);

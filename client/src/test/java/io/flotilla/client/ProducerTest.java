@@ -392,7 +392,7 @@ class ProducerTest {
     }
 
     @Test
-    void theCallbackRunsBeforeTheFutureAndMayThrow() throws Exception {
+    void callbackRunsBeforeTheFutureCompletesAndItsExceptionIsIgnored() throws Exception {
         CompletableFuture<RecordMetadata> received = new CompletableFuture<>();
         try (Producer producer = producer()) {
             RecordMetadata result = get(producer.send(ProducerRecord.of(TOPIC, null, "x"), (metadata, failure) -> {
@@ -506,7 +506,7 @@ class ProducerTest {
     }
 
     @Test
-    void closeOutlastsAnOutageLongerThanTheRequestTimeout() {
+    void closeWaitsForRecordsThroughAnOutageLongerThanTheRequestTimeout() {
         cluster.moveLeader(TOPIC, 0, -1);
         Producer producer = producer();
         var sent = producer.send(ProducerRecord.of(TOPIC, null, "a"));

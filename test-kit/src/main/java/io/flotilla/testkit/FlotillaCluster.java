@@ -50,7 +50,7 @@ public final class FlotillaCluster
             "log.dirs",
             "metadata.log.dir");
 
-    /** For small heaps and small temporary file systems. */
+    /** Server settings that suit small heaps and small temporary file systems. */
     private static final Map<String, String> DEFAULTS = Map.of(
             "offsets.topic.num.partitions", "3",
             "log.cleaner.dedupe.buffer.size", "8388608",
@@ -60,7 +60,7 @@ public final class FlotillaCluster
     private final int size;
     private final Map<String, String> overrides = new TreeMap<>(DEFAULTS);
 
-    /** Any other node that is not running has crashed. */
+    /** The nodes known to be down. Any other node that is not running has crashed. */
     private final Set<Integer> stopped = new TreeSet<>();
 
     private volatile @Nullable LocalCluster<TestNode> cluster;
@@ -148,7 +148,7 @@ public final class FlotillaCluster
         return created;
     }
 
-    /** The value for a client's bootstrap.servers: host:port of each node, comma-separated. Restarts keep it. */
+    /** The value for a client's bootstrap.servers: each node's host:port, comma-separated. Stable across restarts. */
     public String bootstrapServers() {
         return running().layout().bootstrapServers();
     }

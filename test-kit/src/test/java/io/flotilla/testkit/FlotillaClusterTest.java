@@ -117,7 +117,7 @@ class FlotillaClusterTest {
     }
 
     @Test
-    void misuseNamesTheRemedy() {
+    void errorsForApiMisuseSayHowToFixIt() {
         try (FlotillaCluster cluster = FlotillaCluster.inProcess()) {
             assertThatThrownBy(cluster::bootstrapServers).hasMessageContaining("@RegisterExtension");
             cluster.start().createTopic("orders", 1);

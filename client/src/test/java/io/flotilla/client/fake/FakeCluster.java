@@ -116,7 +116,7 @@ public final class FakeCluster implements AutoCloseable {
         publish(WatchResponse.newBuilder().addRemovedTopics(Ids.bytes(deleted.id())));
     }
 
-    /** Injects one fault into each of the partition's next produce requests. */
+    /** Queues faults for the partition's next produce requests, one per request. */
     public synchronized FakeCluster fault(String topic, int partition, Fault... faults) {
         partition(topic, partition).faults.addAll(List.of(faults));
         return this;

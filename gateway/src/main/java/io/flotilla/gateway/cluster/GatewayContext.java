@@ -35,7 +35,7 @@ public record GatewayContext(
         MemoryBudget budget,
         Clock clock,
         Supplier<UUID> uuids) {
-    /** For a request that is stalled while the controller is lost: this broker would not learn of a new leader. */
+    /** Fails a stalled request while the controller is unreachable, since this broker cannot learn of a new leader. */
     public static final FlotillaError ISOLATED = FlotillaError.notApplied(
             ErrorCode.LEADER_NOT_AVAILABLE,
             "this broker can reach neither the controller nor a working leader; retry on another broker");
@@ -45,7 +45,7 @@ public record GatewayContext(
         return loops.get(Math.floorMod(hash, loops.size()));
     }
 
-    /** A generator for one loop. */
+    /** Returns a generator that is not thread-safe; use it on one loop only. */
     public RandomGenerator newRandom() {
         return new SplittableRandom(uuids.get().getLeastSignificantBits());
     }

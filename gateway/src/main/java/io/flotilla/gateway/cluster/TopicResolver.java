@@ -24,7 +24,7 @@ public final class TopicResolver {
 
     /**
      * @param controllerRevision the active controller's revision; negative if there is none
-     * @param awaitRevision an image of at least a revision, within the caller's deadline
+     * @param awaitRevision waits, until the caller's deadline, for an image at or above the given revision
      */
     public TopicResolver(
             Supplier<MetadataImage> image,

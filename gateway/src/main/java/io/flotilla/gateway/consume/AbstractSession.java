@@ -29,7 +29,7 @@ abstract class AbstractSession<R> implements StreamSession {
 
     private static final Logger LOG = LoggerFactory.getLogger(AbstractSession.class);
 
-    /** Heap estimates for a stream, for a partition that it fetches, and for the routing of any partition. */
+    /** Heap estimates: per stream, per fetched partition, and per partition in the stream's metadata. */
     private static final int STREAM_BYTES = 12 << 10;
 
     private static final int FETCHED_PARTITION_BYTES = 1_536;
@@ -76,7 +76,7 @@ abstract class AbstractSession<R> implements StreamSession {
         execute(() -> {});
     }
 
-    /** Any thread. Drops the task if the stream has ended. */
+    /** Runs a task on the loop, or drops it if the stream has ended. Thread-safe. */
     final void execute(Runnable task) {
         loop.execute(() -> {
             run(task);
@@ -158,7 +158,7 @@ abstract class AbstractSession<R> implements StreamSession {
         return context.image().get().topics().named(name);
     }
 
-    /** Counts the stream's state before it is allocated; throws OVERLOADED if the node has no room. */
+    /** Reserves memory for the stream's state before it is allocated; throws OVERLOADED if there is not enough. */
     final void reserveState(int partitions, Collection<String> topics) {
         long bytes = STREAM_BYTES + (long) partitions * FETCHED_PARTITION_BYTES;
         for (String name : topics) {

@@ -35,7 +35,7 @@ final class AckWindow {
     private long chargedBytes;
 
     private static final class Delivered {
-        /** The first range is never empty. */
+        /** The unacknowledged ranges in delivery order. Empty ranges are removed when they reach the head. */
         final ArrayDeque<Range> unacked = new ArrayDeque<>(2);
 
         long highestOffset = -1;

@@ -21,9 +21,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a stream's fetches only with memory for their responses. A long poll accepts a small response or none, so
- * MESSAGE_TOO_LARGE means that records have arrived; the fetch is then queued for a full lease and sent again without a
- * wait. Queued fetches have no deadline, so timeouts are enforced here and not by the fetcher. Confined to the loop.
+ * Leases memory for each fetch response before it sends the fetch. A long poll leases only enough for a small response,
+ * or nothing, so MESSAGE_TOO_LARGE means that records have arrived; the fetch is then queued for a full lease and
+ * resent without a wait. Timeouts are enforced here, not by the fetcher, so that time in the queue does not count.
+ * Confined to the loop.
  */
 final class BudgetedFetchTransport implements FetchTransport {
     static final int FETCH_BYTES = 1 << 20;
@@ -36,7 +37,7 @@ final class BudgetedFetchTransport implements FetchTransport {
     private static final int RESPONSE_OVERHEAD_BYTES = 1 << 10;
     private static final int POLL_WAIT_MS = 5_000;
     private static final int TIMEOUT_MS = 5_000;
-    /** Longer than a long poll, which is all the progress that an idle stream makes. */
+    /** How long a stream may stall while the controller is unreachable. Must exceed the wait of a long poll. */
     private static final long ISOLATED_NANOS = TimeUnit.MILLISECONDS.toNanos(POLL_WAIT_MS + 2_000);
 
     private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -50,7 +51,7 @@ final class BudgetedFetchTransport implements FetchTransport {
     private final Map<Key, Fetch> queued = new LinkedHashMap<>();
     private final Map<Long, InFlight> inFlight = new LinkedHashMap<>();
 
-    /** For the first queued fetch. */
+    /** The lease requested for the first queued fetch; it may not be granted yet. */
     private @Nullable Lease nextLease;
 
     /** Brokers whose streams keep breaking without a response. */
@@ -127,8 +128,8 @@ final class BudgetedFetchTransport implements FetchTransport {
     }
 
     /**
-     * Fails the stream after a long outage. A dead leader is replaced much sooner, so this broker must be the isolated
-     * one.
+     * Fails the stream if a leader stays unreachable for 30 s. A dead leader would have been replaced by then, so this
+     * broker is probably partitioned from it.
      */
     private void checkOutage(Endpoint broker) {
         long now = clock.nanos();
@@ -252,7 +253,7 @@ final class BudgetedFetchTransport implements FetchTransport {
         private final StreamListener listener;
         private final FetchStream call;
 
-        /** Until the broker responds it gets only polls, so that an unreachable one ties up no memory. */
+        /** Until this is set, only long polls are sent, so that an unreachable broker ties up no fetch memory. */
         private boolean responded;
 
         BrokerStream(Endpoint broker, StreamListener listener) {
@@ -261,7 +262,7 @@ final class BudgetedFetchTransport implements FetchTransport {
             this.call = delegate.open(broker, this);
         }
 
-        /** The fetcher asks for less than FETCH_BYTES when it has caught up. */
+        /** A request for less than FETCH_BYTES means that the fetcher has caught up, so it is sent as a long poll. */
         @Override
         public void send(FetchCommand command) {
             if (responded && command.bytesMax() == FETCH_BYTES) {

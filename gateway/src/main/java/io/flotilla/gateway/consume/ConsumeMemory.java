@@ -8,7 +8,7 @@ import io.flotilla.broker.network.MemoryBudget;
  * @param state caps the state of streams and their partitions, which is charged to their connections
  * @param polls the responses of long polls; a stream never waits for this pool
  * @param fetches batches that are in flight or not yet delivered
- * @param decompression separate from {@code fetches}, which streams hold while they wait for this
+ * @param decompression decompressed batches; a separate pool, since streams wait for it while holding fetch leases
  */
 record ConsumeMemory(
         MemoryBudget budget, MemoryPool state, MemoryPool polls, MemoryPool fetches, MemoryPool decompression) {

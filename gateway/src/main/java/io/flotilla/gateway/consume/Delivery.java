@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the records of one response within its size limits, and advances their partitions' positions. */
 final class Delivery {
-    /** An entry of next_offsets, or the two ids of a ConsumeResponse. */
+    /** Response bytes reserved for one entry of next_offsets, or for the two delivery ids of a ConsumeResponse. */
     private static final int PARTITION_OVERHEAD_BYTES = 24;
 
     /** Headers take far more heap than wire bytes, so they count extra towards the target size. */
@@ -87,7 +87,7 @@ final class Delivery {
     /**
      * Like {@link #add}, for a record that gets a response of its own as an {@link EncodedRecord}.
      *
-     * @param fields lacks the headers of the current record of {@code stored}
+     * @param fields the record without its headers, which are read from the current record of {@code stored}
      */
     boolean addEncoded(PartitionPosition partition, ConsumedRecord fields, RecordReader stored, int epoch) {
         if (bytes > 0 || !makeRoom(stored.sizeBytes())) {
@@ -138,7 +138,7 @@ final class Delivery {
         partition.epoch = epoch;
     }
 
-    /** Counts a decompressed batch whose lease has ended, and which the records keep alive until they are sent. */
+    /** Counts a decompressed batch whose lease is released but which this response's records still reference. */
     void retain(long batchBytes) {
         retainedBytes += batchBytes;
     }
@@ -168,7 +168,7 @@ final class Delivery {
         return records;
     }
 
-    /** The unknown fields of the response; usually none. */
+    /** The {@link EncodedRecord} as unknown fields to set on the response; empty if there is none. */
     UnknownFieldSet encodedRecord() {
         return encoded == null ? UnknownFieldSet.getDefaultInstance() : encoded.asRecordsField();
     }

@@ -20,12 +20,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A serialized {@link ConsumedRecord}, for a record whose headers would exhaust the heap as objects: 64 MiB hold 32
- * million. A response carries it as an unknown field with the number of {@code records}, so it is an ordinary record on
- * the wire. Immutable.
+ * A serialized {@link ConsumedRecord}, for a record with so many headers (32 million fit in 64 MiB) that decoding them
+ * would exhaust the heap. A response carries it as an unknown field with the field number of {@code records}, so it is
+ * an ordinary record on the wire. Immutable.
  */
 public final class EncodedRecord {
-    /** ConsumeResponse has the same number. */
+    /** The field number of {@code records} in both ReadResponse and ConsumeResponse. */
     private static final int RECORDS_FIELD = ReadResponse.RECORDS_FIELD_NUMBER;
 
     private static final int HEADERS_FIELD = ConsumedRecord.HEADERS_FIELD_NUMBER;
@@ -88,7 +88,7 @@ public final class EncodedRecord {
                 new HeaderBytes(utf8(key), value == null ? null : UnsafeByteOperations.unsafeWrap(value))));
     }
 
-    /** Protobuf parsers reject a response with a malformed string. */
+    /** Replaces invalid UTF-8, because protobuf parsers reject a response with a malformed string. */
     private static ByteString utf8(ByteBuffer key) {
         ByteString text = UnsafeByteOperations.unsafeWrap(key);
         return text.isValidUtf8() ? text : ByteString.copyFromUtf8(text.toStringUtf8());
@@ -104,7 +104,7 @@ public final class EncodedRecord {
                 .build();
     }
 
-    /** The encoded record of a response that has not been serialized; it is the response's only record. */
+    /** Returns the encoded record, if any, of a response built in this process. It is the only record there. */
     public static Optional<EncodedRecord> in(ReadResponse response) {
         return response.getUnknownFields().getField(RECORDS_FIELD).getLengthDelimitedList().stream()
                 .findFirst()

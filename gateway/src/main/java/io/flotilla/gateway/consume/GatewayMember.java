@@ -36,7 +36,7 @@ final class GatewayMember implements RecordFeed.Listener {
     /** Each commit is a replicated fsync, so a busy member collects acknowledgements for this long. */
     static final long COMMIT_INTERVAL_MS = 50;
 
-    /** A member that loses its partitions does not rejoin, because its client may still be processing them. */
+    /** The only incarnation. A member never rejoins, as its client may still be processing lost partitions. */
     private static final int LIFE = GroupSnapshot.NONE.incarnation();
 
     private final AbstractSession<?> session;
@@ -175,7 +175,7 @@ final class GatewayMember implements RecordFeed.Listener {
         feed.add(position);
     }
 
-    /** Without a commit, the next owner would start at a later end and skip the records in between. */
+    /** Commits a start at the latest offset. Otherwise the next owner would reset again and skip records. */
     @Override
     public void onReset(PartitionPosition partition) {
         if (settings.reset() == ResetPolicy.LATEST) {
@@ -239,7 +239,7 @@ final class GatewayMember implements RecordFeed.Listener {
         committedDeliveryId = deliveryId;
     }
 
-    /** Both brokers must agree, because either one's metadata may lag. */
+    /** Whether both the coordinator and this broker see the topic as deleted; either one's metadata may lag. */
     private boolean isDeleted(GroupPartition partition, FlotillaError error) {
         return (error.code() == ErrorCode.UNKNOWN_TOPIC_ID || error.code() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
                 && !session.currentTopic(partition.name().topic())
@@ -294,7 +294,7 @@ final class GatewayMember implements RecordFeed.Listener {
         return seenRevision >= 0;
     }
 
-    /** Whether a partition would still skip a record that is published now. */
+    /** Whether a partition is still looking up its latest offset, and so could skip a record published now. */
     boolean isFindingLatest() {
         return settings.reset() == ResetPolicy.LATEST
                 && owned.values().stream().anyMatch(position -> position.offset == PartitionPosition.UNKNOWN);

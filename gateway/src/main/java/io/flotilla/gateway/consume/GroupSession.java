@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupSession extends AbstractSession<ConsumeResponse> implements ConsumeSession {
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** How long an assignment waits for its latest offsets; an offline partition must not block the others. */
+    /** The longest that an assignment waits for its latest offsets to be committed; a partition may be offline. */
     private static final long ASSIGNMENT_DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     /** Requests are read ahead up to this much, so that acknowledgements do not each wait for the loop. */
@@ -32,7 +32,7 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
     private boolean ending;
     private @Nullable FlotillaError failure;
 
-    /** For the subscribe request, and then for joining. */
+    /** The deadline for the subscribe request to arrive and, after that, for joining the group. */
     private long deadlineNanos;
 
     private long assignmentDueNanos = NEVER;
@@ -127,7 +127,7 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
         return Math.min(wait, current.feed().advance(now, room(current) == 0 || !sink.isReady()));
     }
 
-    /** A read failure ends the stream only when the records before it are acknowledged, or overdue. */
+    /** Enforces the join and ack timeouts. Throws a read failure once all delivered records are acked or overdue. */
     private long checkProgress(GatewayMember current, long now) {
         if (!current.hasJoined()) {
             if (now >= deadlineNanos) {

@@ -82,7 +82,7 @@ final class MemoryPool {
         onUsageChanged.accept(delta);
     }
 
-    /** Used by one stream, which releases it, granted or not. */
+    /** Memory reserved by one stream, which must release it even if it was never granted. */
     final class Lease {
         private final Runnable onGranted;
         private long bytes;

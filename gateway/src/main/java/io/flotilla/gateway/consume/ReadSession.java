@@ -85,7 +85,7 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
         }
         feed = new RecordFeed(context, memory, caller, this::execute, ResetPolicy.NONE, this);
         addPartitions(topic, request.hasPartition() ? 1 : count, partition -> {
-            // The end comes first, so that a timestamp without a match skips no record appended in between.
+            // Look up the end first: an unmatched timestamp starts there, and must not skip newer records.
             find(partition, OffsetSpec.LATEST, end -> findStart(partition, end));
         });
     }
@@ -256,7 +256,7 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
         if (feed != null) {
             feed.close();
         }
-        // The transport keeps the session until the client has read the last response.
+        // Frees memory now: the transport references this session until the client has read the last response.
         feed = null;
         unfinished.clear();
         atEarliest.clear();

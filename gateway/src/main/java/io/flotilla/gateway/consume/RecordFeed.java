@@ -108,7 +108,7 @@ final class RecordFeed {
         FetchTransport direct = context.transports().fetch(caller, loop);
         this.transport = new BudgetedFetchTransport(direct, memory, context.clock(), wake, this::takeEvents);
         this.lookup = new OffsetLookup(metadata, transport, Limits.RETRY_BACKOFF, random);
-        // The transport bounds the buffer, the wait and the timeout.
+        // The fetcher's buffer limit, wait and timeout are unbounded: BudgetedFetchTransport enforces its own.
         FetchSettings settings = new FetchSettings(
                 new FetchSettings.Sizes(1, BudgetedFetchTransport.FETCH_BYTES, Long.MAX_VALUE),
                 Integer.MAX_VALUE,
@@ -218,7 +218,7 @@ final class RecordFeed {
         return Long.MAX_VALUE;
     }
 
-    /** @param lease covers the response that the fetcher has just received, if any */
+    /** @param lease the memory lease of the response that the fetcher has just received, if any */
     private void takeEvents(@Nullable Lease lease) {
         Lease unused = lease;
         for (FetchEvent event = events.take(); event != null; event = events.take()) {

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.consume;
 
-/** The gateway's end of a Read or Consume stream. Any thread. */
+/** The gateway's end of a Read or Consume stream. May be called from any thread. */
 public interface StreamSession {
     /** The sink may have become ready. */
     void onReady();

@@ -21,7 +21,7 @@ record SubscribeSettings(
         int unackedRecordsMax,
         int ackTimeoutMs,
         int messageBytesMax) {
-    /** The Java consumer's default. */
+    /** The default of max.poll.interval.ms, which the Java consumer sends as its rebalance timeout. */
     private static final int REBALANCE_TIMEOUT_MS_MIN = 300_000;
 
     /** @throws FlotillaException if the request is invalid */

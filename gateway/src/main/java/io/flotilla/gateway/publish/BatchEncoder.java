@@ -37,8 +37,8 @@ final class BatchEncoder {
 
     /**
      * @param number counts the request's batches in this partition from 0
-     * @param indexes of its records in the request
-     * @param entry lacks the producer fields and the checksum
+     * @param indexes the positions of its records in the request
+     * @param entry the encoded batch; its producer fields and checksum are not set yet
      */
     record Encoded(int partition, int number, ImmutableIntArray indexes, ByteBuffer entry) {}
 
@@ -119,9 +119,7 @@ final class BatchEncoder {
         return serialize(header, payload);
     }
 
-    /**
-     * The leader ignores timestamps with a delta of 0 when it compares a retry, so default timestamps get that delta.
-     */
+    /** Gives broker-assigned timestamps a delta of 0: they differ in a retry, and deduplication ignores that delta. */
     private static long baseTimestampMs(List<PublishRecord> records, long nowMs) {
         long minMs = Long.MAX_VALUE;
         for (PublishRecord record : records) {

@@ -14,13 +14,13 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
-/** The Produce streams of one principal, one per leader, opened on demand and closed when idle. Loop only. */
+/** One principal's Produce streams, one per leader, opened on demand and closed when idle. Confined to the loop. */
 final class LeaderStreams {
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
     /** A stream is closed if a response is this late after the request's timeout. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** Timed-out requests have left the memory budget, but a stalled stream still buffers them. */
+    /** Closes a stream that buffers more timed-out requests than this; the memory budget no longer counts them. */
     private static final int OVERDUE_BYTES_MAX = 16 << 20;
 
     /** Exactly one method is called, on the loop. */
@@ -44,7 +44,7 @@ final class LeaderStreams {
         this.clock = clock;
     }
 
-    /** @param previous the sparse sequence that the batches must follow; -1 for any */
+    /** @param previous the sequence of the batch that must precede these in the log; -1 for any */
     void send(
             Endpoint leader,
             ProduceTransport.Destination destination,
@@ -93,7 +93,7 @@ final class LeaderStreams {
 
         @Override
         public void broken(FlotillaError error) {
-            // A stream's status says nothing about its requests, unless the leader does not serve the method at all.
+            // The outcome of in-flight requests is unknown, unless the leader is too old to serve this method.
             close(
                     error.code() == ErrorCode.UNSUPPORTED_VERSION
                             ? error

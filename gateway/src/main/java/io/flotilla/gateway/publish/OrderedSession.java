@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OrderedSession implements PublishSession {
     private static final int TIMEOUT_MS_DEFAULT = 30_000;
-    /** The response is due a tenth of the call's time before its deadline, but at most this much. */
+    /** Requests time out early by 10% of the call's time, at most by this, so that the response beats the deadline. */
     private static final long DEADLINE_MARGIN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
     /** Keyless records change partition after this many bytes: Kafka's default batch.size. */
     private static final int STICKY_BYTES = 16 << 10;
@@ -154,7 +154,7 @@ final class OrderedSession implements PublishSession {
     private int requiredPartition(PublishRequest request, @Nullable ProducerToken token) {
         if (token != null
                 && context.image().get().topics().withId(token.topic()).isEmpty()) {
-            return Integer.MAX_VALUE; // the topic may have been recreated
+            return Integer.MAX_VALUE; // forces a metadata refresh: the topic may have been recreated
         }
         int highest = token == null ? 0 : token.partitions() - 1;
         for (PublishRecord record : request.getRecordsList()) {
@@ -163,7 +163,7 @@ final class OrderedSession implements PublishSession {
         return highest;
     }
 
-    /** A topic that only lacks a partition is returned too, so that validation can name the record. */
+    /** Returns the topic even if the lookup failed for a missing partition, so that validation can name the record. */
     private TopicImage topic(String name, CompletableFuture<TopicImage> lookup) {
         try {
             return lookup.join();

@@ -23,11 +23,10 @@ import java.util.random.RandomGenerator;
 
 /**
  * Sends the batches of one producer to one partition, in order. Each pipelined request names the batch before it, so
- * the leader rejects all that follow a failure; the writer waits for these responses and then resends. An idle writer
- * has no state worth keeping. Loop only.
+ * the leader rejects all that follow a failure; the writer waits for these responses and then resends. An idle writer can be discarded. Confined to the loop.
  */
 final class PartitionWriter {
-    /** Small batches queue behind this many requests and are then sent together. */
+    /** With this many requests in flight, small batches wait and are then coalesced into one request. */
     private static final int IN_FLIGHT_COALESCING = 5;
 
     private static final int IN_FLIGHT_MAX = 32;
@@ -35,7 +34,7 @@ final class PartitionWriter {
     private static final Backoff.Limits BACKOFF = new Backoff.Limits(20, 500);
     private static final String NO_RESPONSE = "the leader has not responded";
 
-    /** Longer than a failover takes. */
+    /** A writer without an acknowledgement for this long is stalled. Longer than a leader failover takes. */
     private static final long STALL_MS = 5_000;
 
     private static final FlotillaError SHED = FlotillaError.notApplied(
@@ -150,7 +149,7 @@ final class PartitionWriter {
             boolean fits = taken.isEmpty()
                     ? attempts.size() < (next.isSentAlone() ? IN_FLIGHT_MAX : IN_FLIGHT_COALESCING)
                     : !taken.get(0).isSentAlone() && !next.isSentAlone() && bytes <= BatchEncoder.BATCH_BYTES_MAX;
-            if (!fits || next.sequence() <= last) { // a caller's retry waits for the pipeline to empty
+            if (!fits || next.sequence() <= last) { // a resent sequence waits until nothing is in flight
                 break;
             }
             last = next.sequence();

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Records of one request for one partition, until they have a result. Loop only. */
+/** Records of one request for one partition, until they have a result. Confined to the loop. */
 final class PendingBatch {
     /** A retry this close to the deadline would likely turn a certain NOT_APPLIED into UNKNOWN. */
     private static final long RETRY_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(50);
@@ -115,7 +115,7 @@ final class PendingBatch {
         }
     }
 
-    /** The outcome follows from the batch's attempts, not from the error. */
+    /** Fails the batch: as UNKNOWN if an attempt may have appended it, else as NOT_APPLIED, whatever the error. */
     void fail(FlotillaError error) {
         if (!isDone()) {
             Outcome outcome = inDoubt || state == State.IN_FLIGHT ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Collects the results of one request. Owned by its session until it is started, then by one loop. */
 final class PendingPublish {
-    /** Further failed records have no message, which keeps a response with 10,000 of them below 1 MiB. */
+    /** Only this many failed records get an error message, so that a response with 10,000 stays below 1 MiB. */
     private static final int MESSAGES_MAX = 100;
 
     private static final int MESSAGE_CHARS_MAX = 1_000;

@@ -18,7 +18,7 @@ import java.util.UUID;
  * @param batchBytesMax the size at which the records of a partition are split
  */
 record ProducerToken(long producerId, TopicId topic, int partitions, int batchBytesMax) {
-    /** The low bits of a sparse sequence number a request's batches in one partition: at most one per record. */
+    /** The low bits of a sequence hold the batch's index within its request and partition, below 10,000. */
     private static final int BATCH_INDEX_BITS = 14;
 
     static final long SEQUENCE_MAX = SparseSequence.MAX >>> BATCH_INDEX_BITS;

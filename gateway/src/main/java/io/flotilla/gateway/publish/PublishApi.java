@@ -45,7 +45,7 @@ public final class PublishApi {
             CreateProducerTokenRequest request, CallContext caller) {
         try {
             PublishValidator.checkWritable(request.getTopic());
-            context.topics().authorize(request.getTopic(), AclOperation.WRITE, caller); // before an id is spent
+            context.topics().authorize(request.getTopic(), AclOperation.WRITE, caller); // before allocating an id
         } catch (FlotillaException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -77,7 +77,7 @@ public final class PublishApi {
         return OrderedSession.overheadBytes(context, topic, records);
     }
 
-    /** The most {@link PublishSession#overheadBytes} of a serialized request of this length to an existing topic. */
+    /** An upper bound on {@link PublishSession#overheadBytes} for a request of this size to any existing topic. */
     @SuppressWarnings("ReferenceEquality") // images are immutable, and equals would compare every topic
     public long overheadBytesMax(long requestBytes) {
         TopicsImage topics = context.image().get().topics();
@@ -95,7 +95,7 @@ public final class PublishApi {
         return OrderedSession.overheadBytes(Math.min(records, known.partitions()), records);
     }
 
-    /** The error that fails a unary call with this response: present if it describes the outcome of every record. */
+    /** The error with which to fail a unary call; empty unless all records failed with the same outcome. */
     public static Optional<FlotillaError> callError(PublishResponse response) {
         boolean uniform = response.hasError()
                 && response.getResultsList().stream()

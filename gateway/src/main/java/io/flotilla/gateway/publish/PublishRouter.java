@@ -78,7 +78,7 @@ final class PublishRouter {
         context.loop(loop).execute(() -> shard(loop, principal).submit(producerId, topic.id(), batches));
     }
 
-    /** Drops the loop's idle shards first. */
+    /** Returns the principal's shard, creating it if necessary, after removing the loop's idle shards. */
     private PublishShard shard(int loop, String principal) {
         Iterator<PublishShard> oldest = shards.get(loop).values().iterator();
         while (oldest.hasNext() && oldest.next().isIdle()) {

@@ -21,9 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class PublishShard {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /**
-     * The default of producer.id.expiration.ms, so that partitions can drop the id of a shard before it is replaced.
-     */
+    /** Equals the default producer.id.expiration.ms, so partitions can evict a shard's id before it gets a new one. */
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private record WriterKey(long producerId, PartitionId partition) {}
@@ -35,10 +33,7 @@ final class PublishShard {
     /** A tick is scheduled unless this is empty. */
     private final Map<WriterKey, PartitionWriter> writers = new LinkedHashMap<>();
 
-    /**
-     * For requests without a token. Lasts as long as the shard, because a partition holds a limited number of
-     * producers.
-     */
+    /** The producer id for requests without a token. Reused, because a partition tracks a limited number of ids. */
     private @Nullable CompletableFuture<Long> sharedProducerId;
     /** One counter serves all partitions, since gaps are allowed. It lasts 20 years at 100,000 batches a second. */
     private long nextSharedSequence;
@@ -55,7 +50,7 @@ final class PublishShard {
         this.random = context.newRandom();
     }
 
-    /** @param producerId of the request's token; -1 without one */
+    /** @param producerId the id in the request's token; -1 without one */
     void submit(long producerId, TopicId topic, List<PendingBatch> batches) {
         lastSubmitNanos = context.clock().nanos();
         if (writers.isEmpty()) {

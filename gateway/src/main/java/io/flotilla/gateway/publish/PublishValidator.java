@@ -61,7 +61,7 @@ public final class PublishValidator {
         }
     }
 
-    /** Defaults from a broker's configuration file are left to the leader, whose file may differ from this one. */
+    /** Checks only topic-level settings. The leader applies server.properties defaults, which can differ by broker. */
     static void checkRecords(PublishRequest request, TopicImage topic, LogSettings settings, long nowMs) {
         int partitions = topic.partitions().size();
         boolean compacted =
@@ -102,7 +102,7 @@ public final class PublishValidator {
         }
     }
 
-    /** @param index of the batch's first record */
+    /** @param index the position of the batch's first record in the request */
     static void checkBatchSize(int index, int records, int bytes, int bytesMax) {
         if (bytes > bytesMax) {
             throw recordError(

@@ -23,7 +23,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * Forwards over gRPC. It uses internal listeners because advertised client endpoints may be unreachable from brokers,
- * or all name one load balancer. Thread-safe; does not own the channels.
+ * or may all point to one load balancer. Thread-safe; does not own the channels.
  *
  * @param self this broker's internal endpoint
  */
@@ -54,7 +54,7 @@ public record GrpcTransports(
         return new GrpcGroupTransport(new CallerChannels(channels, caller, ignored -> coordinator(group)), loop);
     }
 
-    /** Without a coordinator, this broker creates the offsets topic or returns the error. */
+    /** Falls back to this broker if there is no coordinator; it creates the offsets topic or returns an error. */
     private Endpoint coordinator(String group) {
         return coordinators
                 .locate(group)

@@ -52,7 +52,7 @@ final class PublishCall extends ServerCall.Listener<PublishRequest> {
         this.sink = new CallSink<>(call);
         this.session = session;
         this.unary = call.getMethodDescriptor().getType().clientSendsOneMessage();
-        // A request waits for all its memory before it is read. A charge after the append could evict the connection.
+        // Reserves the overhead before a request is read: charging it after the append could evict the connection.
         sink.memory().reserveOverhead(overheadBytesMax);
         call.request(1);
     }
@@ -77,7 +77,7 @@ final class PublishCall extends ServerCall.Listener<PublishRequest> {
         drain();
     }
 
-    /** A response that has to wait is charged, so that a client that does not read holds no reservation. */
+    /** If the response cannot be sent yet, turns its reservation into a charge, so that slow clients hold none. */
     private synchronized void onCompleted(InFlight request, long reservedBytes) {
         drain();
         if (!request.responded) {

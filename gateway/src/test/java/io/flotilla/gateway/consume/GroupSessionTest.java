@@ -35,7 +35,7 @@ class GroupSessionTest {
     }
 
     @Test
-    void acksOpenTheWindowAndCommitsAreCoalescedAndConfirmed() {
+    void acksAllowMoreDeliveriesAndAreCommittedTogetherAndReportedToTheClient() {
         leader.append(0, 100, 1);
         join(subscribe.setMaxUnackedRecords(4));
         assertThat(sink.responses.get(0).getAssignment().getTopics(0).getPartitionsList())
@@ -57,7 +57,7 @@ class GroupSessionTest {
     }
 
     @Test
-    void aDeliveryIsConfirmedOnlyWhenEveryEarlierRecordIsCommitted() {
+    void committedDeliveryIdAdvancesOnlyWhenEveryEarlierRecordIsCommitted() {
         leader.append(0, FakeLeader.compacted(1, 3));
         join(subscribe);
         leader.append(1, 2, 1);
@@ -91,7 +91,7 @@ class GroupSessionTest {
     }
 
     @Test
-    void aPartitionThatReturnsDuringItsRevocationContinues() {
+    void partitionAssignedBackDuringItsRevocationResumesWithoutGapOrDuplicate() {
         leader.append(0, 4, 1);
         join(subscribe.setMaxUnackedRecords(2));
         coordinator.assign(1);
@@ -115,7 +115,7 @@ class GroupSessionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theEndOfTheStreamCommitsItsAcksAndThenLeaves(boolean cancelled) {
+    void endingStreamCommitsItsAcksAndThenLeavesTheGroup(boolean cancelled) {
         leader.append(0, 6, 1);
         join(subscribe);
         send(ack(1));

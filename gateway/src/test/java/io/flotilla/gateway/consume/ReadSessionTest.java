@@ -81,7 +81,7 @@ class ReadSessionTest {
     }
 
     @Test
-    void stopAtEndPassesCompactedOffsetsAndIgnoresLaterRecords() {
+    void stopAtEndSkipsCompactedOffsetsAndIgnoresLaterRecords() {
         leader.append(0, FakeLeader.compacted(1, 3));
         leader.append(0, FakeLeader.compacted());
         var sink = gateway.read(toEnd(), 1);
@@ -154,7 +154,7 @@ class ReadSessionTest {
     }
 
     @Test
-    void retentionFailsAReadAfterItsBufferedRecords() {
+    void readOvertakenByRetentionDeliversItsBufferedRecordsAndThenFails() {
         leader.append(0, 2, 10);
         var sink = gateway.read(ReadRequest.newBuilder().setPartition(0), 1);
         leader.append(0, 2, 10);
@@ -166,7 +166,7 @@ class ReadSessionTest {
     }
 
     @Test
-    void theEarliestOffsetMayMoveBeforeTheFirstRecord() {
+    void readFromEarliestRestartsIfTheLogStartMovesBeforeAnyRecordIsDelivered() {
         leader.append(0, 3, 100_000);
         var sink = gateway.read(toEnd().setPartition(0), 1);
         leader.logStart = 2;
@@ -209,7 +209,7 @@ class ReadSessionTest {
     }
 
     @Test
-    void aCorruptOnlyCopyFailsTheReadAfterItsBufferedRecords() {
+    void readDeliversItsBufferedRecordsAndThenFailsIfNoReplicaIsIntact() {
         leader.append(0, 2, 10);
         var sink = gateway.read(ReadRequest.newBuilder().setPartition(0), 1);
         leader.append(0, 2, 10);
@@ -270,7 +270,7 @@ class ReadSessionTest {
     }
 
     @Test
-    void streamsBeyondHalfOfTheBudgetAreRejected() {
+    void newStreamIsRejectedAsOverloadedOnceStreamStateFillsItsMemoryPool() {
         String status = "open";
         while (status.equals("open")) {
             status = gateway.read(ReadRequest.newBuilder(), ALWAYS_READY).status;

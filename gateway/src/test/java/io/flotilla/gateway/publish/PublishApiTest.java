@@ -43,7 +43,7 @@ class PublishApiTest {
     private PublishSession session = gateway.api.open(CALLER);
 
     @Test
-    void stalledPartitionGivesItsMemoryToWaitingRequests() {
+    void stalledPartitionShedsQueuedRequestsWhileOthersWaitForMemory() {
         gateway.elect(-1);
         IntStream.range(0, 3).forEach(i -> publish(request(1, 1)));
         exhaustMemory();
@@ -98,7 +98,7 @@ class PublishApiTest {
     }
 
     @Test
-    void smallRequestsAreCoalescedBehindThePipeline() {
+    void smallRequestsAreCoalescedWhileFiveAreInFlight() {
         IntStream.range(0, 100).forEach(i -> publish(withToken(i)));
         assertThat(sent).hasSize(5);
 
@@ -153,7 +153,7 @@ class PublishApiTest {
     }
 
     @Test
-    void silentStreamIsReplaced() {
+    void streamToAnUnresponsiveLeaderIsReopened() {
         publish(request(1, 1));
         gateway.pass(16_000);
         assertThat(sent.get(1).stream()).isNotSameAs(sent.get(0).stream());
@@ -208,7 +208,7 @@ class PublishApiTest {
     }
 
     @Test
-    void leaderWithoutForwardingFailsRequestsAtOnce() {
+    void requestsFailAtOnceIfTheLeaderIsTooOldToAcceptForwardedRequests() {
         IntStream.range(0, 2).forEach(i -> publish(request(1, 1)));
         sent.get(0).stream().broken(FlotillaError.notApplied(ErrorCode.UNSUPPORTED_VERSION, "upgrade"));
         assertFailed(1, ErrorCode.UNSUPPORTED_VERSION, Outcome.NOT_APPLIED);
@@ -241,7 +241,7 @@ class PublishApiTest {
     }
 
     @Test
-    void retryOnAnotherCallWaitsForThePipeline() {
+    void retryOnAnotherCallWaitsUntilTheOriginalIsNoLongerInFlight() {
         publish(withToken(7));
         session = gateway.api.open(CALLER);
         publish(withToken(7));
@@ -310,7 +310,7 @@ class PublishApiTest {
     }
 
     @Test
-    void idleGatewayKeepsOnlyItsProducerId() {
+    void idleGatewayClosesItsStreamsAndTimersButKeepsItsProducerId() {
         for (int i = 0; i < 3; i++) {
             session = gateway.api.open(CallContext.internal("client " + i));
             publish(request(1, 1));

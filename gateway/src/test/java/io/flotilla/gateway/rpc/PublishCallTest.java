@@ -52,7 +52,7 @@ class PublishCallTest {
     }
 
     @Test
-    void aClientThatDoesNotReadResponsesStopsAtTheRequestLimit() {
+    void readingStopsAtTheRequestLimitIfTheClientDoesNotReadResponses() {
         ready = false;
         for (int i = 0; i < PublishCall.REQUESTS_MAX; i++) {
             stream.onMessage(request(1));

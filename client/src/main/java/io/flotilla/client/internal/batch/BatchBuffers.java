@@ -4,8 +4,8 @@ import io.flotilla.model.record.BatchLayout;
 import java.util.ArrayDeque;
 
 /**
- * Reuses the arrays in which batches are built. A full buffer.memory outlives several collections, so with new arrays
- * the garbage collector would copy every batch. Keeps at most buffer.memory. Owned by the producer's loop.
+ * Pools the arrays in which batches are built, up to buffer.memory bytes. Queued batches can survive several garbage
+ * collections, each of which would copy newly allocated arrays. Owned by the producer's loop.
  */
 final class BatchBuffers {
     private final int arrayBytes;
@@ -23,7 +23,7 @@ final class BatchBuffers {
         return bytes == arrayBytes && !free.isEmpty() ? free.pop() : new byte[bytes];
     }
 
-    /** Nothing may read the array any more, including the transport. */
+    /** Returns an array to the pool. It must no longer be in use, even by the transport. */
     void release(byte[] array) {
         if (array.length == arrayBytes && free.size() < freeMax) {
             free.push(array);

@@ -111,7 +111,7 @@ final class BrokerLinks {
         return link(broker).open(nowNanos) != null;
     }
 
-    /** Whether so many batches await the broker's response that one more would only queue. */
+    /** Whether at least {@link #BACKLOG_BATCHES} batches are in flight to the broker. */
     boolean isBacklogged(BrokerNode broker) {
         return link(broker).flights.size() >= BACKLOG_BATCHES;
     }
@@ -154,7 +154,6 @@ final class BrokerLinks {
         stream.send(command);
     }
 
-    /** Flushes each broker's stream once. */
     void flush() {
         for (Link link : links.values()) {
             if (link.stream != null) {

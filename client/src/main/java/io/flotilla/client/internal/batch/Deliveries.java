@@ -27,8 +27,7 @@ import org.slf4j.LoggerFactory;
  *   <li>An earlier batch of its producer id was rejected on every attempt: it is in no log. It gets a new producer id
  *       once the first unacknowledged batch is rejected as out of sequence.
  *   <li>It, or an earlier batch in doubt, is rejected as out of sequence or for an unknown producer: nothing is proven,
- *       since the log may be another leader's or may have expired the producer. It fails as UNKNOWN if it is the first
- *       batch; otherwise the rules above apply.
+ *       since the log may be another leader's or may have expired the producer. It fails as UNKNOWN if it is the oldest incomplete batch; otherwise the rules above apply.
  *   <li>It is out of sequence behind an unacknowledged batch, gets any other error, or its stream fails: nothing is
  *       proven, and it is retried with the same producer id.
  * </ul>
@@ -113,7 +112,7 @@ final class Deliveries implements BrokerLinks.Listener {
         return code == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code == ErrorCode.UNKNOWN_PRODUCER_ID;
     }
 
-    /** A sequence error is expected behind an unacknowledged batch. On the first batch it requires a sequence reset. */
+    /** Requeues the batch. Requests a sequence reset only if no earlier incomplete batch explains the error. */
     private static void outOfSequence(PartitionQueue queue, ProducerBatch batch, FlotillaError error) {
         if (queue.isFirst(batch)) {
             queue.requestSequenceReset(error);

@@ -48,7 +48,7 @@ final class FlushPhases {
         return ended.done;
     }
 
-    /** Completes all flushes, including those whose records a crash of the loop left uncounted. */
+    /** Completes all pending flushes, even if the loop crashed before it completed their records. */
     void abort() {
         phases.forEach(phase -> phase.incomplete = 0);
         completeOldest();

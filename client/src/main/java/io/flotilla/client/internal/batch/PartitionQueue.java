@@ -42,7 +42,7 @@ final class PartitionQueue {
 
     /** The error that requires a new producer id; null if there is none. */
     private @Nullable FlotillaError sequenceResetReason;
-    /** The first batch that failed without ever being appended. No log accepts a later batch of its producer id. */
+    /** The ordinal of the first batch that failed unappended. Its sequence gap makes leaders reject later ones. */
     private long gapOrdinal = NO_GAP;
 
     private int knownEpoch = -1;
@@ -88,8 +88,8 @@ final class PartitionQueue {
     }
 
     /**
-     * Returns the next batch to send, or null if none may be sent now. Its distance from the oldest in-flight batch is
-     * limited, counting acknowledged batches too, because the leader deduplicates only a producer's last few batches.
+     * Returns the next batch to send, or null if none may be sent now. Its ordinal must be less than inFlightMax above
+     * that of the oldest in-flight batch, because the leader deduplicates only a producer's last five batches.
      */
     @Nullable
     ProducerBatch nextToSend(long nowNanos) {
@@ -114,7 +114,7 @@ final class PartitionQueue {
         return hurry || !canGrow(batch) || lingerLeftNanos(batch, nowNanos) <= 0;
     }
 
-    /** Whether a batch can take more records until the response to an earlier one arrives. */
+    /** Whether the batch is still accepting records while an earlier batch is in flight. */
     boolean canGrowBehindInFlight(ProducerBatch batch) {
         return !inFlight.isEmpty() && canGrow(batch);
     }
@@ -174,7 +174,7 @@ final class PartitionQueue {
         misrouted = true;
     }
 
-    /** Whether a broker denied leading this partition since its last acknowledgement. */
+    /** Whether a response has shown the leader or leader epoch to be stale since the last acknowledgement. */
     boolean isMisrouted() {
         return misrouted;
     }

@@ -19,7 +19,7 @@ public interface ProduceTransport {
      *
      * @param timeoutMs the request timeout; a batch that times out before the append is rejected as NOT_APPLIED
      * @param entry the encoded batch, from position to limit; must not change until the response arrives
-     * @param sparseAfter present for sparse sequences: the sequence that the batch must follow, or -1 for any
+     * @param sparseAfter set if sequences may have gaps: the sequence of the batch that must precede this one, or -1 for any
      */
     record ProduceCommand(
             long correlationId,
@@ -41,7 +41,7 @@ public interface ProduceTransport {
         /** May buffer the command until {@link #flush}. */
         void send(ProduceCommand command);
 
-        /** Writes the commands sent since the last call, together. */
+        /** Writes all buffered commands to the connection. */
         default void flush() {}
 
         /** Closes the stream. The listener is not called again. */

@@ -143,7 +143,7 @@ final class ProducerBatch {
         return built;
     }
 
-    /** The number of sequences that it uses. */
+    /** The number of sequence numbers that the batch consumes: one per record. */
     int sequences() {
         return builder.recordCount();
     }

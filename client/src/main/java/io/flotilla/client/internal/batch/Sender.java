@@ -181,7 +181,7 @@ public final class Sender implements RecordRouter.Rejections {
                 leaderMissing = true;
                 return links.pauseLeftNanos(leader, now);
             }
-            // Nagle's rule, per partition: small batches cost a busy broker as much as full ones.
+            // As in Nagle's algorithm, let the batch fill up: a small one costs a busy broker as much as a full one.
             if (queue.canGrowBehindInFlight(batch) && links.isBacklogged(leader)) {
                 return NEVER;
             }

@@ -35,10 +35,10 @@ final class Cursor {
      */
     boolean pinned;
 
-    /** The end of the log that is being looked up, kept so that a retry does not fall back to the reset policy. */
+    /** The pending lookup, EARLIEST or LATEST. Kept so that a retry does not fall back to the reset policy. */
     FetchTransport.@Nullable OffsetSpec seeking;
 
-    /** The leader rejected the last fetch as misrouted, or has yet to validate the position. */
+    /** The last fetch used a stale leader or leader epoch, or the leader has not yet validated the position. */
     boolean leaderUnconfirmed;
 
     boolean paused;

@@ -34,7 +34,7 @@ public sealed interface FetchEvent {
     /** The position was resolved or moved. {@code lastEpoch} is the preceding record's leader epoch, or -1. */
     record Positioned(PartitionName partition, long generation, long offset, int lastEpoch) implements FetchEvent {}
 
-    /** The partition has failed. No more events follow until the application seeks. */
+    /** The partition has failed. No more events follow until it is restarted by a seek or a retry. */
     record Failed(PartitionName partition, long generation, Failure failure) implements FetchEvent {}
 
     /**

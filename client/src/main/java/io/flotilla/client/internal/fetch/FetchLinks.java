@@ -81,7 +81,6 @@ final class FetchLinks {
         }
     }
 
-    /** One stream. */
     private final class PooledStream implements FetchTransport.StreamListener {
         private final Link link;
         private final Map<Long, InFlightFetch> flights = new LinkedHashMap<>();
@@ -135,7 +134,7 @@ final class FetchLinks {
         return flight;
     }
 
-    /** A first fetch does not wait: it reserves its maximum size, so many empty partitions would exhaust the buffer. */
+    /** A first fetch returns at once. It reserves its maximum size, so waiting ones could exhaust the buffer. */
     private FetchTransport.MaxWait maxWait(Cursor cursor) {
         return cursor.wasRead ? settings.maxWait() : FetchTransport.MaxWait.NONE;
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends the consumer's fetch and offset requests. Called by the client's loop, which also runs the listeners. */
 public interface FetchTransport {
-    /** Fits a response with the largest batch. */
+    /** The message size limit: large enough for a response that contains the largest allowed batch. */
     int MESSAGE_BYTES_MAX = (16 << 20) + (64 << 10);
 
     /** Opens a stream. All failures, including a failure to connect, go to the listener. */

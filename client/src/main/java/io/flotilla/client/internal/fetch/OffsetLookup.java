@@ -28,7 +28,7 @@ public final class OffsetLookup {
 
     private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long ATTEMPT_TIMEOUT_MS = 5_000;
-    /** Limits how many lookups wait for the slowest one in their request. */
+    /** A response waits for its slowest lookup, so this limits how many lookups one slow partition can delay. */
     private static final int QUERIES_PER_CALL = 200;
 
     private static final long NEVER = Long.MAX_VALUE;

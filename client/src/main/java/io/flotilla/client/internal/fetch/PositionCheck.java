@@ -183,7 +183,7 @@ final class PositionCheck {
 
     /** Logs each distinct storage error once. The fetch is retried. */
     void unreadable(Cursor cursor, FlotillaError error) {
-        // The first error reports the failed read; only a later one says that no other replica has the records.
+        // Later messages can add information, such as that no other replica has the records.
         if (cursor.storageErrorsLogged.size() < STORAGE_ERRORS_LOGGED_MAX
                 && cursor.storageErrorsLogged.add(error.message())) {
             LOG.warn("Fetch of {} at offset {} failed: {}", cursor.partition, cursor.offset, error.message());

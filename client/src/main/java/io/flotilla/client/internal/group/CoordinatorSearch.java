@@ -32,7 +32,7 @@ public final class CoordinatorSearch {
     private long pauseNanos;
 
     private long notBeforeNanos = Long.MIN_VALUE;
-    /** A non-retriable lookup error, visible to the requests that wait in this pass of the loop. */
+    /** A non-retriable lookup error. Kept until the next advance, so that all waiting requests fail with it. */
     private @Nullable FlotillaError fatalError;
 
     private FlotillaError last =

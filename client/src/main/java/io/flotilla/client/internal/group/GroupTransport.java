@@ -73,7 +73,7 @@ public interface GroupTransport {
     /** A heartbeat. The owned partitions and the subscription are present only if they changed. */
     record Heartbeat(Optional<Collection<GroupPartition>> owned, Optional<GroupSubscription> subscription) {}
 
-    /** A member's target assignment; pending if it is empty only until the rebalance completes. */
+    /** A member's target assignment. {@code pending} means that it is empty only until the rebalance completes. */
     record Assignment(
             int memberEpoch,
             NavigableSet<GroupPartition> partitions,

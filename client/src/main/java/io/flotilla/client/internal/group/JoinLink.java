@@ -18,15 +18,13 @@ import org.jspecify.annotations.Nullable;
 /** A member's stream to one coordinator, with its unsent changes and outstanding heartbeats. Owned by the loop. */
 final class JoinLink implements GroupTransport.JoinListener {
     /**
-     * The timeout of a join. The coordinator may first have to commit a record or confirm its leadership, and that
-     * waits for a stalled replica until it leaves the ISR, after 3 s.
+     * The timeout of a join. The coordinator may first have to commit a record or confirm its leadership, which a stalled replica can delay by the 3 s that it takes to leave the ISR.
      */
     static final long JOIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-    /** The timeout of a heartbeat. */
     static final long HEARTBEAT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** The message is not a response to any request. */
+    /** In place of a request's send time: the message is not a response to any request. */
     static final long UNSOLICITED = Long.MIN_VALUE;
 
     private final Endpoint coordinator;
@@ -88,7 +86,7 @@ final class JoinLink implements GroupTransport.JoinListener {
     /**
      * Schedules a heartbeat with the new owned partitions.
      *
-     * @param before the previously owned partitions, which are still reported if they have not been yet
+     * @param before the previously owned partitions; if no heartbeat has reported them yet, the next one does
      * @param offered the partitions assigned since the last change
      */
     void ownedChanged(Collection<GroupPartition> before, Collection<GroupPartition> offered) {

@@ -233,7 +233,7 @@ public final class Membership {
             return NEVER;
         }
         offers.clear();
-        if (published.target() != null) { // keep the current partitions until the new stream delivers a target
+        if (published.target() != null) { // the old stream's target may be stale; owned partitions are kept
             publishNoTarget(null, false);
         }
         JoinLink fresh = new JoinLink(coordinator, listener, now);

@@ -107,7 +107,7 @@ public final class OffsetCommits {
             return error.code() == ErrorCode.STALE_MEMBER_EPOCH;
         }
 
-        /** A member retries a stale epoch, because the new epoch may be about to arrive. */
+        /** Whether to retry. A member retries STALE_MEMBER_EPOCH, because its new epoch may be about to arrive. */
         private boolean mayPass(FlotillaError error) {
             return switch (error.code()) {
                 case STALE_MEMBER_EPOCH -> incarnation != NO_INCARNATION;

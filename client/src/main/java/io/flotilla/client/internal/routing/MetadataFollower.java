@@ -55,7 +55,7 @@ public final class MetadataFollower {
     /** Whether the view covers all followed topics. */
     private boolean complete;
 
-    /** The followed topics that the last snapshot withheld. */
+    /** The followed topics that the last snapshot omitted because this client is not authorized for them. */
     private final Set<String> unauthorized = new TreeSet<>();
 
     /** Why the last watch failed, if a broker rejected this client's credentials or certificate. */
@@ -157,7 +157,7 @@ public final class MetadataFollower {
         return complete || authenticationFailure.isPresent();
     }
 
-    /** The error for a topic or partition that the view lacks, once it is settled. */
+    /** The error for a topic or partition that is missing from the view. Call only if {@link #isSettled}. */
     public FlotillaError missing(String topic, String notFound) {
         return authenticationFailure.orElseGet(() -> unauthorized.contains(topic)
                 ? FlotillaError.notApplied(

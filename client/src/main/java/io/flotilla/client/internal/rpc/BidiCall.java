@@ -33,7 +33,7 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
 
     /** The broker to call, and the serial executors that handle responses and write requests. */
     record Target(BrokerChannels channels, Endpoint broker, Executor loop, Executor writer) {
-        /** The loop writes to the call itself. */
+        /** Writes requests directly on the calling thread. */
         Target(BrokerChannels channels, Endpoint broker, Executor loop) {
             this(channels, broker, loop, Runnable::run);
         }
@@ -60,7 +60,7 @@ final class BidiCall<Q, A, T> extends ClientCall.Listener<A> {
         sendAll(List.of(message));
     }
 
-    /** gRPC flushes after the writer's current task if that is the event loop, otherwise after every message. */
+    /** If the writer is Netty's event loop, gRPC flushes once for all messages; otherwise it flushes after each. */
     void sendAll(List<Q> messages) {
         if (!over) {
             target.writer().execute(() -> messages.forEach(call::sendMessage));

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Fetch stream. If it checks CRCs, it tells the broker, which may then skip its own check. A response that fails is
- * dropped and fetched again with the broker's check, so that the broker finds and repairs corruption (R19). Called by
- * the client's loop.
+ * One Fetch stream. If the client checks CRCs, it tells the broker, which may then skip its own check. A response with
+ * a bad CRC is dropped and fetched again with the broker's check enabled, so that the broker finds and repairs the
+ * corruption (R19). Called by the client's loop.
  */
 final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Receiver<FetchResult> {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcFetchStream.class);
@@ -36,7 +36,7 @@ final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Rece
         this.call = BidiCall.open(target, HotMethods.FETCH, frame -> response(frame, checkCrcs), this);
     }
 
-    /** Runs on the event loop, while the bytes that it has just copied are in the processor's cache. */
+    /** Checks CRCs on Netty's event loop, while the received bytes are still in the CPU cache. */
     private static FetchResult response(FetchFrame frame, boolean checkCrcs) {
         FetchResponse fields = frame.fields();
         return new FetchResult(

@@ -31,7 +31,7 @@ public final class GrpcProduceTransport implements ProduceTransport {
         this(channels, loop, Runnable::run);
     }
 
-    /** @param writer the channels' event loop, so that each flush of a stream is one write to its socket */
+    /** @param writer runs the writes; pass the channels' event loop to make each flush a single socket write */
     public GrpcProduceTransport(BrokerChannels channels, Executor loop, Executor writer) {
         this.writer = writer;
         this.channels = channels;

@@ -18,7 +18,7 @@ import io.netty.handler.codec.http2.Http2Settings;
  * of its own, and no payload is copied. One per connection, ahead of the decoder.
  */
 public final class LargeFrames extends ChannelInboundHandlerAdapter {
-    /** Holds the response to a fetch of the default size. */
+    /** Large enough for the response to a fetch of the default size. */
     static final int FRAME_BYTES_MAX = 2 << 20;
 
     private static final int READ_BYTES_MIN = 64;
@@ -72,8 +72,8 @@ public final class LargeFrames extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * gRPC's builder has no option for the frame size, and a second SETTINGS frame needs no internal API. Returns false
-     * if the first bytes are not HTTP/2, because TLS or a proxy is still negotiating.
+     * Announces the larger frame size in a second SETTINGS frame, because gRPC's builder has no option for it. Returns
+     * false if the pipeline has no HTTP/2 handler yet, because TLS or a proxy is still negotiating.
      */
     private boolean announce(ChannelHandlerContext context) {
         ChannelHandlerContext http2 = context.pipeline().context(Http2ConnectionHandler.class);

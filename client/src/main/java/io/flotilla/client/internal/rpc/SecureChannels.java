@@ -67,7 +67,7 @@ public final class SecureChannels implements ClientInterceptor {
         }
     }
 
-    /** Each new channel uses the current files. */
+    /** Adds TLS and the login to a new channel, after reloading the key store and the trust store. */
     void configure(NettyChannelBuilder builder) {
         try {
             material.reload();
@@ -113,7 +113,7 @@ public final class SecureChannels implements ClientInterceptor {
         };
     }
 
-    /** Empty for a timeout or a lost connection, which a retry may get past. */
+    /** The reason if a certificate was rejected; empty for other failures, such as a timeout. */
     private static Optional<String> rejection(Throwable failure) {
         for (Throwable cause : Throwables.getCausalChain(failure)) {
             String message = String.valueOf(cause.getMessage());

@@ -59,7 +59,7 @@ public final class TransportWiring implements AutoCloseable {
             try {
                 events.execute(task);
             } catch (RejectedExecutionException closed) {
-                // The client's loop outlived the timeout of its close.
+                // close() timed out waiting for the client's loop, which is still submitting tasks.
             }
         };
     }

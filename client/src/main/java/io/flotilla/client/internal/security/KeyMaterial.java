@@ -30,7 +30,7 @@ public final class KeyMaterial {
     private final OwnCheck ownCheck;
     private volatile Loaded current;
 
-    /** A handshake that began before a reload still finds its key. */
+    /** The contents before the last reload, kept for handshakes that began before it. */
     private volatile Loaded previous;
 
     /** An additional check of a peer's certificate. */
@@ -49,7 +49,7 @@ public final class KeyMaterial {
     /**
      * Loads both files. Without a trust store, it trusts the JVM's CAs.
      *
-     * @param ownCheck must hold for the stores; it runs last, so stores that pass it are used
+     * @param ownCheck runs as the last step of each load; the stores are used only if it passes
      */
     public KeyMaterial(StoreFile keyStore, StoreFile trustStore, OwnCheck ownCheck) throws IOException {
         this.keyStore = keyStore;
@@ -130,7 +130,7 @@ public final class KeyMaterial {
         return new Trust(verifiesHostNames, check, rejection);
     }
 
-    /** An alias is the number of a generation. */
+    /** Uses the reload generation as the key alias, so that a handshake gets a matching key and chain. */
     private final class Keys extends X509ExtendedKeyManager {
         private @Nullable String alias(String... keyTypes) {
             Loaded now = current;
@@ -258,7 +258,10 @@ public final class KeyMaterial {
             return new CertificateException("only connections with an SSLEngine are verified");
         }
 
-        /** BoringSSL would keep naming the first CAs after a reload, and clients would withhold newer certificates. */
+        /**
+         * Returns none: BoringSSL would still advertise the old CAs after a reload, and clients would not send
+         * certificates from new CAs.
+         */
         @Override
         public X509Certificate[] getAcceptedIssuers() {
             return new X509Certificate[0];

@@ -31,7 +31,7 @@ public record Login(Secret basic, String tokenFile) {
     private static final Pattern OPTION =
             Pattern.compile("(\\w+)\\s*=\\s*(?:\"((?:\\\\.|[^\"\\\\])*+)\"|'((?:\\\\.|[^'\\\\])*+)'|([^\\s;\"']+))");
 
-    /** Throws IllegalArgumentException, without quoting a secret. */
+    /** Throws IllegalArgumentException for invalid settings. The message never contains a secret. */
     public static Login of(ConfigValues values) {
         String mechanism = values.choice(MECHANISM, List.of("scram-sha-256", "scram-sha-512", "plain", "oauthbearer"));
         requireBuiltIn(
@@ -63,7 +63,7 @@ public record Login(Secret basic, String tokenFile) {
         return new Login(new Secret("Basic " + Base64.getEncoder().encodeToString(pair)), "");
     }
 
-    /** Kafka's client needs these classes to read a token file, so a file for both clients names them. */
+    /** Accepts only Kafka's built-in class names, so that one properties file can serve both clients. */
     private static void requireBuiltIn(ConfigValues values, String key, String... classes) {
         String given = values.text(key);
         if (!given.isEmpty() && Stream.of(classes).noneMatch(name -> given.equals(KAFKA_OAUTH + name))) {

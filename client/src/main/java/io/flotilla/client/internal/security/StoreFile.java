@@ -45,7 +45,7 @@ public record StoreFile(String prefix, String location, String type, Secret pass
     /** A private key and its certificate chain. */
     record KeyEntry(PrivateKey key, List<X509Certificate> chain) {}
 
-    /** @param values the text of a configuration key */
+    /** @param values returns the value of a configuration key */
     public static StoreFile of(String prefix, UnaryOperator<String> values) {
         return new StoreFile(
                 prefix,
@@ -188,7 +188,7 @@ public record StoreFile(String prefix, String location, String type, Secret pass
         }
     }
 
-    /** A half-replaced file must not take the place of a working one. */
+    /** Checks that the key matches the certificate, so that a reload rejects a partly updated file. */
     private static void checkMatch(KeyEntry entry) throws GeneralSecurityException, IOException {
         String algorithm = SIGNATURES.get(entry.key().getAlgorithm());
         if (algorithm == null) {

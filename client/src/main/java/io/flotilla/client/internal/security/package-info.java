@@ -1,4 +1,4 @@
-/** Key stores, trust stores and login credentials, for clients and nodes. Uses only the JDK. */
+/** Key stores, trust stores and login credentials, for clients and nodes. Must not depend on gRPC. */
 @NullMarked
 package io.flotilla.client.internal.security;
 

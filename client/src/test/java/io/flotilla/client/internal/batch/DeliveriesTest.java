@@ -32,7 +32,7 @@ class DeliveriesTest {
     @EnumSource(
             value = ErrorCode.class,
             names = {"UNKNOWN_PRODUCER_ID", "OUT_OF_ORDER_SEQUENCE_NUMBER"})
-    void batchWithUnknownOutcomeIsNeverResentUnderNewProducerId(ErrorCode code) throws InterruptedException {
+    void sequenceErrorFailsBatchesInDoubtAsUnknownWithoutResending(ErrorCode code) throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(3);
         story.attempts();
@@ -47,7 +47,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void aWorkingPartitionDoesNotKeepTheWatchOnAStaleBroker() throws InterruptedException {
+    void metadataWatchMovesWhenOnePartitionIsMisroutedAlthoughAnotherSucceeds() throws InterruptedException {
         story.send(0, 1);
         for (int i = 0; i < 40; i++) {
             story.after(100).send(1, 1);
@@ -63,7 +63,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void sequenceErrorFromNewLeaderLeavesEarlierAttemptUnknown() throws InterruptedException {
+    void batchInDoubtFailsAsUnknownAfterASequenceErrorFromANewLeader() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(1);
         story.attempts();
@@ -102,7 +102,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void unknownBatchBehindRejectedBatchIsResentUnderNewProducerId() throws InterruptedException {
+    void batchInDoubtBehindRejectedBatchIsResentUnderNewProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
         story.reject(story.attempts().get(0), ErrorCode.NOT_ENOUGH_REPLICAS);
@@ -120,7 +120,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void unknownBatchesBehindPermanentlyFailedBatchAreResentUnderNewProducerId() throws InterruptedException {
+    void batchesInDoubtBehindPermanentlyFailedBatchAreResentUnderNewProducerId() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(3);
         story.reject(story.attempts().get(0), ErrorCode.INVALID_RECORD);
@@ -155,7 +155,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void rejectionAfterSequenceResetIsNotApplied() throws InterruptedException {
+    void batchRejectedAfterASequenceResetFailsWithOutcomeNotApplied() throws InterruptedException {
         acknowledged(1);
         List<Sent> sent = story.send(2);
         story.reject(story.attempts().get(0), ErrorCode.NOT_ENOUGH_REPLICAS);
@@ -206,7 +206,7 @@ class DeliveriesTest {
     }
 
     @Test
-    void batchBehindExpiredUnknownBatchAlsoFailsAsUnknown() throws InterruptedException {
+    void batchInDoubtBehindAnExpiredBatchInDoubtAlsoFailsAsUnknown() throws InterruptedException {
         acknowledged(1);
         List<Sent> old = story.send(1);
         story.attempts();

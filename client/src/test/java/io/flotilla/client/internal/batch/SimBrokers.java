@@ -86,7 +86,7 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
         }
     }
 
-    /** One connection: both directions keep their order, whatever the delay. */
+    /** One connection. Messages stay in order in both directions, whatever their delay. */
     private final class Stream implements ProduceStream {
         private final int broker;
         private final StreamListener listener;

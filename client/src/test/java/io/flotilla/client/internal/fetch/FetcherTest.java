@@ -94,7 +94,7 @@ class FetcherTest {
     }
 
     @Test
-    void aWorkingPartitionDoesNotKeepTheWatchOnAStaleBroker() {
+    void metadataWatchMovesWhenOnePartitionIsMisroutedAlthoughAnotherSucceeds() {
         fetcher.assign(SONGS_0, 1, 0);
         fetcher.assign(new PartitionName("songs", 1), 1, 0);
         after(0);
@@ -109,14 +109,14 @@ class FetcherTest {
     }
 
     @Test
-    void aStalledPositionCheckMovesTheWatch() {
+    void stalledPositionValidationMovesTheMetadataWatchToAnotherBroker() {
         fetcher.await(SONGS_0, 1, null);
         fetcher.place(SONGS_0, 1, 7, 0);
         assertWatchMoves();
     }
 
     @Test
-    void aStalledOffsetLookupMovesTheWatch() {
+    void stalledOffsetLookupMovesTheMetadataWatchToAnotherBroker() {
         fetcher.assign(SONGS_0, 1, OffsetSpec.LATEST);
         assertWatchMoves();
     }

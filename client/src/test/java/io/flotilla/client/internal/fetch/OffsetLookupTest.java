@@ -58,7 +58,7 @@ class OffsetLookupTest {
         }
     }
 
-    /** Retried one by one, they would flood a broker that is starting. */
+    /** Retrying each lookup separately would flood a broker that is starting. */
     @Test
     void lookupsThatFailTogetherAreRetriedInOneRequest() {
         lookUpAll();

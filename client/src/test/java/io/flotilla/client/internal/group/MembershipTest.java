@@ -322,7 +322,7 @@ class MembershipTest {
     }
 
     @Test
-    void longPollDoesNotExceedMaxPollInterval() {
+    void timeSpentInsidePollDoesNotCountTowardsMaxPollInterval() {
         story.polls.entered();
         story.holding(1, 0);
         story.alive(GroupStory.POLL_MS_MAX * 2);

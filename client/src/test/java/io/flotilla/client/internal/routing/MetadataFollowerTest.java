@@ -240,7 +240,7 @@ class MetadataFollowerTest {
                 .isEqualTo(new BrokerNode(9, new Endpoint("nine", 9), "", false));
     }
 
-    /** One of them may be a corrupt replica that still serves reads. */
+    /** One of the replicas may be corrupt but still serve reads. */
     @Test
     void leaderlessPartitionWithEmptyIsrRotatesThroughReplicas() {
         following();

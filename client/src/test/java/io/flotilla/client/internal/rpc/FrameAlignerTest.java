@@ -29,7 +29,7 @@ class FrameAlignerTest {
     }
 
     @Test
-    void serverSkipsThePreface() {
+    void connectionPrefaceIsNotParsedAsAFrame() {
         assertThat(pass(connect(), frames(24, 11, 11), 30)).containsExactly(24, 6, 14, 20);
     }
 

@@ -87,7 +87,7 @@ class LargeFramesTest {
         channel.releaseOutbound();
     }
 
-    /** No two DATA frames in a row belong to one stream. */
+    /** Frames of several types. Adjacent DATA frames belong to different streams, so joined() merges none. */
     private byte[] frames() {
         ByteBuf out = Unpooled.buffer();
         write(out, Http2FrameTypes.SETTINGS, 0, 0, 0);
