@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The application thread's side of group membership. Reconciles the owned partitions with the coordinator's target
- * assignment, calls the rebalance listener and reports the result. Only partitions that move are revoked. They are auto-committed first, and revoked before new ones are assigned.
+ * assignment, calls the rebalance listener and reports the result. Only partitions that move are revoked. They are
+ * auto-committed first, and revoked before new ones are assigned.
  */
 final class GroupMember {
     private static final ConsumerRebalanceListener NO_LISTENER = new ConsumerRebalanceListener() {

@@ -100,7 +100,8 @@ final class Positions {
     }
 
     /**
-     * Seeks to an offset of the same topic id as the previous position. Accepts a re-created topic only if the offset is 0, which skips no records, or if poll has already reported the deletion.
+     * Seeks to an offset of the same topic id as the previous position. Accepts a re-created topic only if the offset
+     * is 0, which skips no records, or if poll has already reported the deletion.
      */
     void seek(TopicPartition partition, long offset, int lastEpoch) {
         boolean sameTopic = offset > 0 && !get(partition).isDeletionReported();

@@ -218,7 +218,8 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
-     * Rejects new records, waits up to the timeout for outstanding ones, then fails the rest: UNKNOWN if an attempt may have been appended, else NOT_APPLIED.
+     * Rejects new records, waits up to the timeout for outstanding ones, then fails the rest: UNKNOWN if an attempt may
+     * have been appended, else NOT_APPLIED.
      *
      * @throws FlotillaException if the thread is interrupted while records are outstanding. They fail, the producer is
      *     closed, and the interrupt flag stays set

@@ -44,7 +44,8 @@ final class RecordSource {
     }
 
     /**
-     * Adds buffered records, up to max.poll.records. While a partition is failed, calls alternate between throwing its failure and returning the records of other partitions, if there are any.
+     * Adds buffered records, up to max.poll.records. While a partition is failed, calls alternate between throwing its
+     * failure and returning the records of other partitions, if there are any.
      */
     void collect(PolledRecords records) {
         if (!threwLast) {

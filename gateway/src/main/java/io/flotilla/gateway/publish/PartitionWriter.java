@@ -23,7 +23,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * Sends the batches of one producer to one partition, in order. Each pipelined request names the batch before it, so
- * the leader rejects all that follow a failure; the writer waits for these responses and then resends. An idle writer can be discarded. Confined to the loop.
+ * the leader rejects all that follow a failure; the writer waits for these responses and then resends. An idle writer
+ * can be discarded. Confined to the loop.
  */
 final class PartitionWriter {
     /** With this many requests in flight, small batches wait and are then coalesced into one request. */

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  *   <li>An earlier batch of its producer id was rejected on every attempt: it is in no log. It gets a new producer id
  *       once the first unacknowledged batch is rejected as out of sequence.
  *   <li>It, or an earlier batch in doubt, is rejected as out of sequence or for an unknown producer: nothing is proven,
- *       since the log may be another leader's or may have expired the producer. It fails as UNKNOWN if it is the oldest incomplete batch; otherwise the rules above apply.
+ *       since the log may be another leader's or may have expired the producer. It fails as UNKNOWN if it is the oldest
+ *       incomplete batch; otherwise the rules above apply.
  *   <li>It is out of sequence behind an unacknowledged batch, gets any other error, or its stream fails: nothing is
  *       proven, and it is retried with the same producer id.
  * </ul>

@@ -19,7 +19,8 @@ public interface ProduceTransport {
      *
      * @param timeoutMs the request timeout; a batch that times out before the append is rejected as NOT_APPLIED
      * @param entry the encoded batch, from position to limit; must not change until the response arrives
-     * @param sparseAfter set if sequences may have gaps: the sequence of the batch that must precede this one, or -1 for any
+     * @param sparseAfter set if sequences may have gaps: the sequence of the batch that must precede this one, or -1
+     *     for any
      */
     record ProduceCommand(
             long correlationId,

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The membership state that the loop publishes to the application thread. Immutable.
  *
  * @param revision incremented for each snapshot
- * @param incarnation incremented each time the member loses all its partitions; commits and ownership reports of an older incarnation are invalid
+ * @param incarnation incremented each time the member loses all its partitions; commits and ownership reports of an
+ *     older incarnation are invalid
  * @param target the target assignment; null until the coordinator has sent one
  * @param failure the error that ended the membership until the next subscribe; null if there is none
  * @param idle the member left because max.poll.interval.ms expired; the next poll rejoins

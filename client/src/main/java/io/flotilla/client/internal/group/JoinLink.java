@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /** A member's stream to one coordinator, with its unsent changes and outstanding heartbeats. Owned by the loop. */
 final class JoinLink implements GroupTransport.JoinListener {
     /**
-     * The timeout of a join. The coordinator may first have to commit a record or confirm its leadership, which a stalled replica can delay by the 3 s that it takes to leave the ISR.
+     * The timeout of a join. The coordinator may first have to commit a record or confirm its leadership, which a
+     * stalled replica can delay by the 3 s that it takes to leave the ISR.
      */
     static final long JOIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(4);
 

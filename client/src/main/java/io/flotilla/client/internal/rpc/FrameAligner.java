@@ -5,8 +5,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Splits a socket read that starts inside an HTTP/2 frame at the end of that frame. Netty's decoder copies a whole read to append it to an incomplete frame; the split limits the copy to the rest of that frame. It never holds
- * or changes bytes, so other protocols pass unharmed. One per connection, ahead of the decoder.
+ * Splits a socket read that starts inside an HTTP/2 frame at the end of that frame. Netty's decoder copies a whole read
+ * to append it to an incomplete frame; the split limits the copy to the rest of that frame. It never holds or changes
+ * bytes, so other protocols pass unharmed. One per connection, ahead of the decoder.
  */
 public final class FrameAligner extends ChannelInboundHandlerAdapter {
     private static final int PREFACE_BYTES = 24;
