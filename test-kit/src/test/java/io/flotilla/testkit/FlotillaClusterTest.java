@@ -157,7 +157,7 @@ class FlotillaClusterTest {
     }
 
     @Test
-    void staticFieldSpansNestedClassesAndRestartsStoppedNodes() {
+    void staticExtensionSharesOneClusterWithNestedClassesAndRestartsStoppedNodes() {
         TestExecutionSummary summary = run(PerClass.class);
         assertThat(summary.getFailures())
                 .extracting(TestExecutionSummary.Failure::getException)
@@ -167,7 +167,7 @@ class FlotillaClusterTest {
     }
 
     @Test
-    void instanceFieldGivesEachTestAClusterAndFailuresKeepItsFiles() throws IOException {
+    void instanceExtensionStartsAClusterPerTestAndKeepsItsFilesIfTheTestFails() throws IOException {
         PrintStream stderr = System.err;
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         System.setErr(new PrintStream(printed, true, StandardCharsets.UTF_8));

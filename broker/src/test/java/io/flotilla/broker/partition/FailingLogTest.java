@@ -52,7 +52,7 @@ class FailingLogTest {
     }
 
     @Test
-    void appendIsNotAcknowledgedUntilItsDurableEndIsRecorded() {
+    void appendIsNotAcknowledgedUntilItsFsyncedEndOffsetIsCheckpointed() {
         var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
         partition.storage.setCheckpointFull(true);
         var waiting = partition.produce(Acks.ALL, 1);
@@ -79,7 +79,7 @@ class FailingLogTest {
     }
 
     @Test
-    void followerReportsAnOffsetOnlyOnceItsDurableEndIsRecorded() {
+    void followerReportsAnFsyncedOffsetToTheLeaderOnlyAfterCheckpointingIt() {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         partition.storage.setCheckpointFull(true);
         partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1)).after(1_000);

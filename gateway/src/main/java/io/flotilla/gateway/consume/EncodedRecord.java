@@ -30,10 +30,10 @@ public final class EncodedRecord {
 
     private static final int HEADERS_FIELD = ConsumedRecord.HEADERS_FIELD_NUMBER;
 
-    /** One array, with the headers last. */
+    /** The serialized record in a single byte array. The headers follow all other fields. */
     private final ByteString bytes;
 
-    /** A header as views of the record. The key is valid UTF-8. */
+    /** A header's key and value, which may share the record's bytes. The key is valid UTF-8. */
     public record HeaderBytes(ByteString key, @Nullable ByteString value) {
         private int serializedSize() {
             return (key.isEmpty() ? 0 : CodedOutputStream.computeBytesSize(Header.KEY_FIELD_NUMBER, key))
@@ -65,7 +65,7 @@ public final class EncodedRecord {
         return new EncodedRecord(record.toByteString());
     }
 
-    /** Copies the fields, and the headers of the reader's current record. */
+    /** Serializes {@code fields}, followed by the headers of the current record of {@code stored}. */
     static EncodedRecord of(ConsumedRecord fields, RecordReader stored) {
         int[] size = {fields.getSerializedSize()};
         forEachHeader(stored, header -> {

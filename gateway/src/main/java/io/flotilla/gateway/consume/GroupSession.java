@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupSession extends AbstractSession<ConsumeResponse> implements ConsumeSession {
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** The longest that an assignment waits for its latest offsets to be committed; a partition may be offline. */
+    /** With the LATEST reset policy, how long an assignment is held back while its start offsets are committed. */
     private static final long ASSIGNMENT_DELAY_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     /** Requests are read ahead up to this much, so that acknowledgements do not each wait for the loop. */
@@ -114,7 +114,7 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
             return deadlineNanos - now;
         }
         if (resolvingTopics && failure == null) {
-            return NEVER; // even after a half-close, so that an unknown topic is reported
+            return NEVER; // wait even after a half-close, so that an unknown topic is reported
         }
         if (ending) {
             return current.leave(now, () -> finish(current));

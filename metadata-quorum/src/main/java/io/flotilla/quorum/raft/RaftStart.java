@@ -18,7 +18,10 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.util.ExitUtils;
 
-/** Starts a node in the only safe order: lock, preflight, join gate, open storage, mark it formatted, bind the port. */
+/**
+ * Starts a node in the only safe order: lock the directory, check the storage, wait until the node may join the quorum,
+ * open the storage, mark it formatted, bind the port.
+ */
 final class RaftStart {
 
     private final RaftConfig config;

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Translates the brokers' requests into commands. Thread-safe and non-blocking, so it can run on a direct executor. The
- * process closes its server.
+ * node shuts down the gRPC server that hosts it.
  */
 public final class ControllerService extends ControllerServiceGrpc.ControllerServiceImplBase {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerService.class);

@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over the uncompressed records of a Kafka batch. Accepts only what Kafka's own producer would write, because
- * clients disagree on the rest: minimal varints, -1 as the only negative length, no attributes, offset deltas that
- * count from 0, and header keys in UTF-8.
+ * One pass over the uncompressed records of a Kafka batch. Accepts only what Kafka's own producer would write: minimal
+ * varints, -1 as the only negative length, no attributes, offset deltas that count from 0, and header keys in UTF-8.
+ * Clients decode anything else differently.
  */
 final class KafkaRecordScan {
     /** Returned for an invalid varint; so low that every caller's range check rejects it. */

@@ -28,7 +28,7 @@ public final class FetchApi {
 
     private static final int WAIT_MS_MAX = 5 * 60_000;
 
-    /** How long a fetch may wait for a new partition beyond its max_wait_ms, which may be 0. */
+    /** Time on top of max_wait_ms that a fetch may wait for a just-created partition to become available. */
     private static final long NEW_PARTITION_WAIT_NANOS = 2_000_000_000L;
 
     private final DataPath path;
@@ -117,7 +117,7 @@ public final class FetchApi {
         }
     }
 
-    /** Checks the metadata, because a partition loop that hangs on its disk keeps publishing a deposed leader's log. */
+    /** Whether the snapshot has the metadata's leader epoch. A loop stuck in disk I/O leaves a stale snapshot. */
     private boolean isLatestEpoch(Partition partition, CommittedLog log) {
         return path.partitions()
                 .image()
@@ -154,7 +154,7 @@ public final class FetchApi {
                 maxBytes,
                 Math.min(maxBytes, orDefault(request.getMinBytes(), 1)),
                 nowNanos + Math.min(request.getMaxWaitMs(), WAIT_MS_MAX) * NANOS_PER_MS,
-                // The size of a converted batch is known only to the caller, which enforces the limit.
+                // If the caller converts Kafka batches to protobuf, their size changes, so it enforces the limit.
                 request.getAcceptKafkaEncoding() ? batchBytesMax(request) : Integer.MAX_VALUE);
     }
 

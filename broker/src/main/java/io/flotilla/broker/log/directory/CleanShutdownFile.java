@@ -3,9 +3,9 @@ package io.flotilla.broker.log.directory;
 import io.flotilla.model.disk.Disk;
 
 /**
- * The clean shutdown marker. It proves that the broker has not crashed since it registered with the directory's
- * recorded broker epoch, and so still has all data of that epoch (R6). After a start that found no marker, it is
- * written only once the broker has registered again. Guarded by its directory.
+ * The clean shutdown marker. The log directory stores the broker epoch of the last registration. The marker proves that
+ * the broker has not crashed since then, so it still has all data of that epoch (R6). If it is missing at startup,
+ * shutdown writes one only if the broker has registered again. Guarded by the LogDirectory.
  */
 final class CleanShutdownFile {
     static final String FILE = ".clean-stop";

@@ -5,7 +5,7 @@ import io.flotilla.broker.log.LeaderEpochCache;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.segment.LogView;
 
-/** An immutable snapshot of a paused log, which stays safe to read if the loop resumes early. */
+/** An immutable snapshot of a log that is paused to switch directories. Stays safe to read if the pause times out. */
 public final class PausedLog {
     private final PartitionLog log;
     private final LogView view;
@@ -19,7 +19,7 @@ public final class PausedLog {
         this.highWatermark = log.highWatermark();
     }
 
-    /** On the log's loop. */
+    /** Takes the snapshot. Must be called on the partition's loop. */
     public static PausedLog of(PartitionLog log) {
         return new PausedLog(log);
     }

@@ -56,7 +56,7 @@ class BallastTest {
     }
 
     @Test
-    void ballastShrinksOnAFullDiskAndIsRestoredByTheNextChange() {
+    void ballastShrinksOnAFullDiskAndIsRefilledByALogCreationOnceSpaceIsFreed() {
         var directory = open();
         disk.limitFreeBytes(0);
         directory.create(Map.of(FIRST, "orders"));
@@ -67,9 +67,9 @@ class BallastTest {
         assertThat(ballastBytes()).isEqualTo(BYTES);
     }
 
-    /** The catalogue has already been replaced, but a FULL exception would tell the caller that nothing changed. */
+    /** The log is already created by then, and callers take a disk-full error to mean that nothing changed. */
     @Test
-    void failureToRecreateTheBallastDoesNotFailTheChange() {
+    void logCreationSucceedsEvenIfTheBallastCannotBeRecreated() {
         boolean[] full = {false};
         var refusing = new ForwardingDisk(disk) {
             @Override
@@ -89,7 +89,7 @@ class BallastTest {
     }
 
     @Test
-    void changeFailsOnAFullDiskWithoutBallast() {
+    void logCreationFailsOnAFullDiskWithoutBallast() {
         var directory = open();
         disk.delete(Ballast.FILE);
         disk.limitFreeBytes(0);

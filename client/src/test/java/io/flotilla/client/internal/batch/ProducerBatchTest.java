@@ -49,7 +49,7 @@ class ProducerBatchTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void compressionMakesNoBatchLarger(Codec codec) {
+    void fullBatchOfIncompressibleRecordsStaysWithinTheLimitWithEveryCodec(Codec codec) {
         assertThat(fullBatchBytes(2_048, 100, codec)).isLessThanOrEqualTo(2_048);
     }
 }

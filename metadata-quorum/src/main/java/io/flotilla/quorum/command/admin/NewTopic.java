@@ -78,7 +78,7 @@ final class NewTopic {
         return requested.getAssignmentsCount() > 0 ? validateAssignments() : validateCounts();
     }
 
-    /** The configs that the topic is created with: its own, and a copy of each default that it cannot inherit. */
+    /** The configs to store: those in the request, plus the current value of each default that is fixed at creation. */
     SortedMap<String, String> configs() {
         SortedMap<String, String> configs = new TreeMap<>();
         for (TopicConfigKey key : List.of(TopicConfigKey.DURABILITY, TopicConfigKey.MIN_INSYNC_REPLICAS)) {

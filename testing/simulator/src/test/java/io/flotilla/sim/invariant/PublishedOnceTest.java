@@ -39,7 +39,7 @@ class PublishedOnceTest {
     }
 
     @Test
-    void detectsACommitAfterNotApplied() {
+    void detectsACommitOfARecordThatWasReportedAsNotWritten() {
         predicate.notApplied(1);
         assertThatThrownBy(() -> commit(1)).hasMessageContaining("NOT_APPLIED");
     }
