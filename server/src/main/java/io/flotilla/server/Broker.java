@@ -4,6 +4,7 @@ import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.WatchManager;
+import io.flotilla.broker.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.clock.PeerClockPoller;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.log.disk.DiskProbe;
@@ -46,6 +47,7 @@ public final class Broker {
 
     final ReplicaEngine engine;
     final GroupEngine groups;
+    final TransactionEngine transactions;
     final WatchManager watch;
     final BrokerServices services;
     private final BrokerContext base;
@@ -69,8 +71,9 @@ public final class Broker {
         this.base = base;
         NodeConfig config = base.config;
         StreamLimits rpc = StreamLimits.defaults();
-        this.engine = new ReplicaEngine(base, logs, mover, rpc);
-        this.groups = new GroupEngine(base, groupSettings);
+        this.transactions = new TransactionEngine(base, this::transactionService);
+        this.engine = new ReplicaEngine(base, logs, mover, rpc, transactions.client);
+        this.groups = new GroupEngine(base, groupSettings, transactions.client);
         this.watch = new WatchManager(base.ports.metadataLoop(), this::controllerId);
         StaticConfigs statics = new StaticConfigs(config);
         this.peerClocks = new PeerClockPoller(
@@ -80,6 +83,7 @@ public final class Broker {
                 List.of(
                         engine.replicas(),
                         groups.listener(),
+                        transactions.listener(),
                         base.image,
                         watch,
                         base.incarnation,
@@ -106,7 +110,7 @@ public final class Broker {
                 applied,
                 new Feed(lifecycle, onFatal));
         base.security.follow(this::currentImage);
-        this.services = new BrokerServices(base, engine, groups, applied, watch, rpc);
+        this.services = new BrokerServices(base, engine, groups, transactions, applied, watch, rpc);
     }
 
     /** Starts following the metadata and registers with the controller. The logs must be recovered. */
@@ -115,11 +119,12 @@ public final class Broker {
         lifecycle.start();
     }
 
-    /** Stops the coordinator and the partitions; completes when they no longer use the logs. */
+    /** Stops the coordinators and the partitions; completes when they no longer use the logs. */
     public CompletionStage<Void> stop() {
         follower.stop();
         peerClocks.stop();
         groups.stop();
+        transactions.stop();
         return engine.stop();
     }
 
@@ -128,6 +133,7 @@ public final class Broker {
         engine.loops().forEach(PartitionLoop::close);
         base.channels.close();
         services.gatewayChannels.close();
+        transactions.close();
     }
 
     public List<PartitionLoop> partitionLoops() {
@@ -136,6 +142,19 @@ public final class Broker {
 
     public PartitionLoop groupLoop() {
         return groups.loop();
+    }
+
+    public PartitionLoop transactionLoop() {
+        return transactions.loop();
+    }
+
+    private ServerServiceDefinition transactionService() {
+        return transactions.internal(groups.shards, engine.admission());
+    }
+
+    /** For callers that are not gRPC services. */
+    public KafkaTransactionApi kafkaTransactionApi() {
+        return services.kafkaTransactions;
     }
 
     public List<ServerServiceDefinition> clientServices() {

@@ -7,6 +7,7 @@ import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.PeerClient;
 import io.flotilla.broker.registration.ActiveController;
 import io.flotilla.broker.registration.GrpcControllerClient;
+import io.flotilla.broker.registration.ProducerIds;
 import io.flotilla.broker.replica.ReplicaRegistry;
 import io.flotilla.broker.verification.ScrubVerifier;
 import io.flotilla.model.id.Endpoint;
@@ -33,6 +34,7 @@ public final class BrokerContext {
     final GrpcChannels channels;
     final GrpcControllerClient controller;
     final PeerClient peers;
+    final ProducerIds producerIds;
     final ScrubVerifier comparator;
 
     public BrokerContext(NodeConfig config, BrokerPorts ports, NodeSecurity security) {
@@ -47,6 +49,7 @@ public final class BrokerContext {
         this.controller = new GrpcControllerClient(
                 channels, new ActiveController(controllers()), config.nodeId(), CONTROLLER_TIMEOUT_MS);
         this.peers = new GrpcPeerClient(channels, clock);
+        this.producerIds = new ProducerIds(ports.control(), controller, incarnation::epoch);
         this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
     }
 

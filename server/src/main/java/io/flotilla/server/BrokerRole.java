@@ -121,6 +121,8 @@ final class BrokerRole implements AutoCloseable {
             loop.start(directories.workers(), threads.single("partition-timer"));
         }
         broker.groupLoop().start(new Workers(threads.pool("group-coordinator")), threads.single("group-timer"));
+        broker.transactionLoop()
+                .start(new Workers(threads.pool("transaction-coordinator")), threads.single("transaction-timer"));
         directories
                 .mover()
                 .scheduleWithFixedDelay(
@@ -163,7 +165,12 @@ final class BrokerRole implements AutoCloseable {
                         KafkaConfig.configTypes()),
                 services.clientPath,
                 new KafkaContext.Apis(
-                        services.ids, services.groups, services.admin, services.metadata, services.isolation),
+                        services.ids,
+                        services.groups,
+                        services.kafkaTransactions,
+                        services.admin,
+                        services.metadata,
+                        services.isolation),
                 services.revisions,
                 base.budget,
                 base.ports.messages(),

@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.api.InternalTopicCreator;
 import io.flotilla.broker.api.RevisionWaiter;
 import io.flotilla.broker.api.admin.AdminApi;
 import io.flotilla.broker.api.admin.StaticBrokerConfig;
@@ -14,17 +15,20 @@ import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.api.metadata.WatchManager;
+import io.flotilla.broker.api.transaction.KafkaTransactionApi;
+import io.flotilla.broker.api.transaction.TransactionApi;
+import io.flotilla.broker.api.transaction.TransactionRouter;
 import io.flotilla.broker.metadata.AppliedMetadata;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.network.ForwardedProduceCall;
 import io.flotilla.broker.peer.GrpcControllerForwarder;
-import io.flotilla.broker.registration.ProducerIds;
 import io.flotilla.broker.rpc.admin.AdminService;
 import io.flotilla.broker.rpc.admin.MetadataService;
 import io.flotilla.broker.rpc.data.LogService;
 import io.flotilla.broker.rpc.group.GroupsService;
 import io.flotilla.broker.rpc.replication.ProbeService;
 import io.flotilla.broker.rpc.replication.ReplicationService;
+import io.flotilla.broker.rpc.transaction.TransactionServices;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
@@ -48,6 +52,8 @@ final class BrokerServices {
     final IsolationDetector isolation;
     final AdminApi admin;
     final GroupApi groups;
+    final TransactionApi transactions;
+    final KafkaTransactionApi kafkaTransactions;
     final TopicResolver topics;
     final RevisionWaiter revisions;
     final ProducerIdSource ids;
@@ -64,11 +70,12 @@ final class BrokerServices {
             BrokerContext base,
             ReplicaEngine engine,
             GroupEngine coordinator,
+            TransactionEngine transactionEngine,
             AppliedMetadata applied,
             WatchManager watch,
             StreamLimits rpc) {
         var controller = new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller);
-        this.ids = new ProducerIds(base.ports.control(), base.controller, base.incarnation::epoch)::next;
+        this.ids = base.producerIds::next;
         this.revisions = new RevisionWaiter(applied, base.ports.metadataLoop(), base.clock);
         var lookups = new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(controller, base.clock));
         this.admin = new AdminApi(
@@ -80,7 +87,11 @@ final class BrokerServices {
                 base.clock,
                 base.security.authorizer());
         this.metadata = new MetadataApi(applied, revisions, watch, controller, base.security.authorizer());
-        this.groups = coordinator.api(controller, revisions);
+        InternalTopicCreator offsetsTopic = coordinator.topicCreator(controller, revisions);
+        this.groups = coordinator.api(offsetsTopic);
+        TransactionRouter router = transactionEngine.router(controller, revisions);
+        this.transactions = new TransactionApi(router, base.security.authorizer());
+        this.kafkaTransactions = transactionEngine.kafkaApi(router, offsetsTopic);
 
         var forwardedLogs = new LogService(
                         path(base, lookups, rpc, INTERNAL, base.traffic.ofClients()), ids, base.ports.messages())
@@ -96,17 +107,7 @@ final class BrokerServices {
         long sessionNanos =
                 TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
         this.isolation = new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
-        GatewayContext gateway = new GatewayContext(
-                self,
-                applied::image, // not base.image, which is updated separately and can lag behind this one
-                () -> base.incarnation.controllerHeardAtNanos() < base.clock.nanos() - 2 * sessionNanos,
-                topics,
-                ids,
-                new GrpcTransports(self, gatewayChannels, metadata, base.image, coordinator.offsetsPartitions),
-                base.ports.gatewayLoops(),
-                base.budget,
-                base.clock,
-                base.ports.uuids());
+        GatewayContext gateway = gateway(base, self, applied, coordinator);
         this.publish = new PublishApi(gateway);
         this.consume = new ConsumeApi(gateway);
 
@@ -115,9 +116,25 @@ final class BrokerServices {
         this.internal = List.of(
                 replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
                 coordinator.internal(engine.admission()),
+                transactionEngine.internal(coordinator.shards, engine.admission()),
                 new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock()).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
+    }
+
+    private GatewayContext gateway(
+            BrokerContext base, Endpoint self, AppliedMetadata applied, GroupEngine coordinator) {
+        return new GatewayContext(
+                self,
+                applied::image, // not base.image, which is updated separately and can lag behind this one
+                () -> base.incarnation.controllerHeardAtNanos() < base.clock.nanos() - 2 * isolation.sessionNanos(),
+                topics,
+                ids,
+                new GrpcTransports(self, gatewayChannels, metadata, base.image, coordinator.offsetsPartitions),
+                base.ports.gatewayLoops(),
+                base.budget,
+                base.clock,
+                base.ports.uuids());
     }
 
     private List<ServerServiceDefinition> clientServices(BrokerContext base) {
@@ -128,7 +145,8 @@ final class BrokerServices {
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),
                 AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),
-                GroupsService.definition(groups, CLIENT, base.clock));
+                GroupsService.definition(groups, CLIENT, base.clock),
+                TransactionServices.forClients(transactions, CLIENT, base.clock));
     }
 
     private static ServerServiceDefinition replication(BrokerContext base, ReplicaEngine engine, DataPath path) {

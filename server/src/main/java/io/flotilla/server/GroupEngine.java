@@ -18,6 +18,7 @@ import io.flotilla.broker.group.assignor.UniformAssignor;
 import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.partition.request.TransactionClient;
 import io.flotilla.broker.peer.GrpcControllerForwarder;
 import io.flotilla.broker.rpc.group.CoordinationService;
 import io.flotilla.broker.rpc.replication.ReplicaAdmission;
@@ -34,9 +35,9 @@ final class GroupEngine {
     final CoordinatorLocator offsetsPartitions;
     private final PartitionLoop loop;
     private final GroupQuota quota;
-    private final GroupCoordinatorService shards;
+    final GroupCoordinatorService shards;
 
-    GroupEngine(BrokerContext base, GroupSettings settings) {
+    GroupEngine(BrokerContext base, GroupSettings settings, TransactionClient transactions) {
         this.base = base;
         this.offsetsPartitions = new CoordinatorLocator(GroupCoordinatorService.OFFSETS_TOPIC, base.image, base.image);
         this.loop = new PartitionLoop(LoopSettings.defaults(), base.clock);
@@ -55,7 +56,8 @@ final class GroupEngine {
                         offsetsPartitions),
                 settings,
                 List.of(new UniformAssignor(), new RangeAssignor()),
-                quota);
+                quota,
+                transactions);
     }
 
     PartitionLoop loop() {
@@ -98,15 +100,18 @@ final class GroupEngine {
         return new GroupLagCollector(shards, new PartitionLagClient(base.peers, base.image));
     }
 
-    GroupApi api(GrpcControllerForwarder controller, RevisionWaiter revisions) {
+    InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {
         Groups.Offsets offsets = base.config.groups().offsets();
-        InternalTopicCreator topic = new InternalTopicCreator(
+        return new InternalTopicCreator(
                 GroupCoordinatorService.OFFSETS_TOPIC,
                 controller,
                 revisions,
                 base.image,
                 new InternalTopicCreator.Environment(base.clock, base.ports.uuids()),
                 new InternalTopicCreator.Settings(offsets.partitions(), offsets.replicationFactor()));
+    }
+
+    GroupApi api(InternalTopicCreator topic) {
         GroupRequestRouter queries = new GroupRequestRouter(base.peers, base.image, offsetsPartitions, base.image);
         return new GroupApi(shards, queries, topic, offsetsPartitions, base.image, base.security.authorizer());
     }

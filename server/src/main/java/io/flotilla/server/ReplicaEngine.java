@@ -13,6 +13,7 @@ import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.partition.replication.FollowerPartition;
 import io.flotilla.broker.partition.replication.ReplicaSessionIds;
+import io.flotilla.broker.partition.request.TransactionClient;
 import io.flotilla.broker.registration.PartitionProposals;
 import io.flotilla.broker.replica.LogDirMover;
 import io.flotilla.broker.replica.LogDirState;
@@ -46,7 +47,8 @@ final class ReplicaEngine {
     private final LogDirMover moves;
 
     /** @param mover copies logs between directories; shut down before the directories are closed */
-    ReplicaEngine(BrokerContext base, LogManager logs, Executor mover, StreamLimits rpc) {
+    ReplicaEngine(
+            BrokerContext base, LogManager logs, Executor mover, StreamLimits rpc, TransactionClient transactions) {
         this.logs = logs;
         this.registry = base.registry;
         this.admission = new ReplicaAdmission(base.image, base.incarnation::epoch);
@@ -77,7 +79,7 @@ final class ReplicaEngine {
                         logs,
                         base.registry,
                         loops,
-                        services(base),
+                        services(base, transactions),
                         settings(base.config.replication())),
                 new ReplicaChanges(base.config.nodeId(), base.ports.incarnation()));
         this.moves = new LogDirMover(
@@ -88,7 +90,7 @@ final class ReplicaEngine {
         return registry.find(id).map(partition -> throttle.counted(id, partition));
     }
 
-    private PartitionServices services(BrokerContext base) {
+    private PartitionServices services(BrokerContext base, TransactionClient transactions) {
         return new PartitionServices(
                 base.config.nodeId(),
                 base.clock,
@@ -101,7 +103,8 @@ final class ReplicaEngine {
                 base.traffic.ofPartitions(
                         base.ports.eventInterceptor().apply(new OfflineReplicas(base.incarnation::onLogsLost))),
                 base.ports.logFiles(),
-                base.ports.validators());
+                base.ports.validators(),
+                transactions);
     }
 
     private static PartitionSettings settings(NodeConfig.Replication replication) {

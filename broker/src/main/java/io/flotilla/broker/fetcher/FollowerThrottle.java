@@ -138,7 +138,13 @@ public final class FollowerThrottle implements ReplicaRequestSender {
                 request.session(),
                 request.seenRound(),
                 new ReplicaRequestType.Fetch(
-                        fetch.logEnd(), fetch.reportedOffset(), fetch.lastEpoch(), fetch.logStart(), bytes));
+                        fetch.logEnd(),
+                        fetch.reportedOffset(),
+                        fetch.lastEpoch(),
+                        fetch.logStart(),
+                        bytes,
+                        1,
+                        fetch.cleanedOffset()));
     }
 
     /** Sends delayed fetches while the quota allows. */

@@ -9,6 +9,7 @@ import io.flotilla.broker.group.request.FetchedOffset;
 import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.group.request.TransactionRef;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
@@ -29,8 +30,17 @@ import org.jspecify.annotations.Nullable;
 final class CommittedOffsets {
     private CommittedOffsets() {}
 
-    /** Commits the valid entries and returns an error for each other one. The member must have been validated. */
-    static List<OffsetResult> commit(OffsetCommit commit, GroupContext context, DecisionBuilder builder, long nowMs) {
+    /**
+     * Commits the valid entries and returns an error for each other one. The member must have been validated.
+     *
+     * @param transaction if not null, the offsets stay pending until it ends
+     */
+    static List<OffsetResult> commit(
+            OffsetCommit commit,
+            @Nullable TransactionRef transaction,
+            GroupContext context,
+            DecisionBuilder builder,
+            long nowMs) {
         Group group = context.groups().named(commit.group());
         List<OffsetResult> results = new ArrayList<>(commit.offsets().size());
         for (OffsetCommit.Entry sent : commit.offsets()) {
@@ -39,12 +49,60 @@ final class CommittedOffsets {
                     .or(() -> commit.kafka() ? Optional.empty() : negative(entry))
                     .or(() -> ownedByAnother(entry, commit, group, context));
             error = error.or(() -> overQuota(commit.group(), List.of(entry), context));
-            if (error.isEmpty()) {
+            if (error.isEmpty() && transaction != null) {
+                error = putPending(commit.group(), entry, transaction, context, builder, nowMs);
+            } else if (error.isEmpty()) {
                 put(commit.group(), entry, context, builder, nowMs);
             }
             results.add(new OffsetResult(entry.topic(), entry.partition(), error));
         }
         return results;
+    }
+
+    /**
+     * A partition's first two pending offsets are exempt from the quota, so that a running application keeps working.
+     */
+    private static Optional<FlotillaError> putPending(
+            String name,
+            OffsetCommit.Entry entry,
+            TransactionRef transaction,
+            GroupContext context,
+            DecisionBuilder builder,
+            long nowMs) {
+        TopicImage topic = Objects.requireNonNull(context.topics().find(entry.topic()));
+        PartitionId partition = new PartitionId(topic.id(), entry.partition());
+        Group group = context.groups().named(name);
+        var value = new PendingOffsets.Value(
+                new StoredOffset(entry.offset().orElseThrow(), entry.leaderEpoch(), entry.metadata(), nowMs),
+                group == null ? 1 : group.pending().nextOrder(partition));
+        Optional<FlotillaError> error =
+                group == null || group.pending().of(partition).size() < 2
+                        ? Optional.empty()
+                        : context.groups().usage().checkOffsets(GroupUsage.pendingSize(value));
+        if (error.isEmpty()) {
+            builder.add(new StateChange.Pending(name, partition, transaction, value));
+        }
+        return error;
+    }
+
+    /**
+     * The partitions that have pending offsets, among those wanted.
+     *
+     * @param wanted absent means all
+     */
+    static List<FetchedOffset> unstable(
+            @Nullable Group group, Optional<List<NamedPartitions>> wanted, GroupContext context) {
+        if (group == null || group.pending().isEmpty()) {
+            return List.of();
+        }
+        Collection<PartitionId> partitions = wanted.isPresent()
+                ? context.topics().existing(wanted.get()).all()
+                : group.pending().partitions();
+        return partitions.stream()
+                .filter(group.pending().partitions()::contains)
+                .flatMap(partition -> context.topics().withId(partition.topic()).stream()
+                        .map(topic -> FetchedOffset.unstable(topic.name(), topic.id(), partition.partition())))
+                .toList();
     }
 
     /**
@@ -149,6 +207,7 @@ final class CommittedOffsets {
 
     /** Deletes the group's offsets for a deleted topic. */
     static void deleteTopicOffsets(Group group, TopicId topic, DecisionBuilder builder) {
+        group.pending().discardIf(partition -> partition.topic().equals(topic), builder);
         List<PartitionId> partitions = List.copyOf(group.offsets()
                 .subMap(new PartitionId(topic, 0), true, new PartitionId(topic, Integer.MAX_VALUE), true)
                 .keySet());
@@ -178,16 +237,17 @@ final class CommittedOffsets {
             String group, OffsetCommit.Entry entry, GroupContext context, DecisionBuilder builder, long nowMs) {
         TopicImage topic = Objects.requireNonNull(context.topics().find(entry.topic()));
         PartitionId partition = new PartitionId(topic.id(), entry.partition());
+        Group known = context.groups().named(group);
         if (entry.offset().isPresent()) {
             builder.add(new StateChange.Offset(
                     group,
                     partition,
                     new StoredOffset(entry.offset().getAsLong(), entry.leaderEpoch(), entry.metadata(), nowMs)));
-            return;
-        }
-        Group known = context.groups().named(group);
-        if (known != null && known.offsets().containsKey(partition)) {
+        } else if (known != null && known.offsets().containsKey(partition)) {
             builder.add(new StateChange.Offset(group, partition, null));
+        }
+        if (known != null) {
+            known.pending().discard(partition, Long.MAX_VALUE, builder);
         }
     }
 

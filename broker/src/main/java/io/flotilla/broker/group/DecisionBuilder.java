@@ -26,7 +26,7 @@ final class DecisionBuilder {
         records.add(GroupRecordSerde.encode(change));
         if (change instanceof StateChange.Offset offset && offset.value() == null) {
             deletedOffsets.merge(change.group(), 1, Integer::sum);
-        } else if (groups.named(change.group()) == null) {
+        } else if (groups.named(change.group()) == null && !(change instanceof StateChange.Pending)) {
             deletedOffsets.putIfAbsent(change.group(), 0);
         }
     }

@@ -32,8 +32,11 @@ final class Group {
     /** The members that own each partition, including those still revoking it. More than one only during replay. */
     private final SortedMap<PartitionId, SortedSet<String>> owners = new TreeMap<>();
 
+    private final PendingOffsets pending;
+
     Group(String name) {
         this.name = name;
+        this.pending = new PendingOffsets(name);
     }
 
     String name() {
@@ -161,6 +164,10 @@ final class Group {
         return Collections.unmodifiableNavigableMap(offsets);
     }
 
+    PendingOffsets pending() {
+        return pending;
+    }
+
     boolean isOwned(PartitionId partition) {
         return owners.containsKey(partition);
     }
@@ -202,7 +209,8 @@ final class Group {
                 && storedGeneration == null
                 && members.isEmpty()
                 && targets.isEmpty()
-                && offsets.isEmpty();
+                && offsets.isEmpty()
+                && pending.isEmpty();
     }
 
     void apply(StateChange change) {
@@ -214,6 +222,8 @@ final class Group {
             put(targets, update.memberId(), update.value());
         } else if (change instanceof StateChange.Offset update) {
             put(offsets, update.partition(), update.value());
+        } else if (change instanceof StateChange.Pending update) {
+            pending.apply(update);
         } else if (change instanceof StateChange.Classic update) {
             storedGeneration = update.value();
             classic = storedGeneration == null ? null : classic;

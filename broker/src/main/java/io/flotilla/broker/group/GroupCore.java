@@ -20,17 +20,25 @@ import io.flotilla.broker.group.request.MemberStreamId;
 import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.group.request.TransactionRef;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.CoordinatorRecord;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine for all groups of one {@code __consumer_offsets} partition. Its persistent state is the replay of
@@ -48,9 +56,15 @@ import java.util.concurrent.TimeUnit;
  * <p>One thread. Call {@link #release} before discarding it.
  */
 public final class GroupCore {
+    private static final long UNSTABLE_RETRY_MS = 20;
     private static final long ASSIGNMENT_RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    private static final int ENDED_TRANSACTIONS_MAX = 1_000;
+
     private final OffsetExpiry expiry = new OffsetExpiry();
+    /** The transactions that ended last, oldest first, so that a delayed commit cannot add offsets to them. */
+    private final Set<TransactionRef> ended = new LinkedHashSet<>();
+
     private final ClassicGroups classic;
     private GroupContext context;
     private boolean loaded;
@@ -280,21 +294,65 @@ public final class GroupCore {
      * INVALID_REQUEST, STALE_MEMBER_EPOCH (another member owns the partition) or POLICY_VIOLATION.
      */
     public Decision<List<OffsetResult>> commit(OffsetCommit commit, EventTime now) {
+        return commit(commit, null, now);
+    }
+
+    /**
+     * With a transaction, the offsets stay pending until {@link #endTransaction}; INVALID_TXN_STATE if it has ended.
+     */
+    public Decision<List<OffsetResult>> commit(
+            OffsetCommit commit, @Nullable TransactionRef transaction, EventTime now) {
+        if (transaction != null && ended.contains(transaction)) {
+            return DecisionBuilder.reject(GroupRequestValidation.error(
+                    ErrorCode.INVALID_TXN_STATE, "the transaction ended before its offsets arrived"));
+        }
+        Group group = context.groups().named(commit.group());
         Optional<FlotillaError> error = GroupRequestValidation.group(commit.group(), commit.kafka())
                 .or(() -> GroupRequestValidation.offsetCount(commit.offsets().size()))
-                .or(() ->
-                        MemberValidation.validateCommit(commit, context.groups().named(commit.group()), now.nanos()))
-                .or(() -> usage().checkGroup(context.groups().named(commit.group())));
+                .or(() -> transaction == null
+                        ? MemberValidation.validateCommit(commit, group, now.nanos())
+                        : MemberValidation.validateTransactionalCommit(commit, group, now.nanos()))
+                .or(() -> usage().checkGroup(group));
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
-        return builder.build(CommittedOffsets.commit(commit, context, builder, now.wallMs()));
+        return builder.build(CommittedOffsets.commit(commit, transaction, context, builder, now.wallMs()));
+    }
+
+    /** Applies a transaction's marker: commits or discards its pending offsets. Safe to repeat. */
+    public Decision<Nothing> endTransaction(String group, TransactionRef transaction, boolean commit) {
+        if (ended.add(transaction) && ended.size() > ENDED_TRANSACTIONS_MAX) {
+            ended.remove(ended.iterator().next());
+        }
+        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        Group known = context.groups().named(group);
+        if (known != null) {
+            known.pending().end(transaction, commit, builder);
+        }
+        return builder.done();
+    }
+
+    /** The transactions that have pending offsets, by group. */
+    public Map<String, Set<TransactionRef>> openTransactions() {
+        Map<String, Set<TransactionRef>> open = new TreeMap<>();
+        for (String name : context.groups().withPending()) {
+            open.put(
+                    name,
+                    new TreeSet<>(Objects.requireNonNull(context.groups().named(name))
+                            .pending()
+                            .transactions()));
+        }
+        return open;
+    }
+
+    public boolean hasOpenTransactions() {
+        return !context.groups().withPending().isEmpty();
     }
 
     /**
      * A group's committed offsets, ordered by topic id and partition; none if the group does not exist. Omits negative
-     * offsets. Rejected with INVALID_GROUP_ID.
+     * offsets. Rejected with INVALID_GROUP_ID, or with UNSTABLE_OFFSET_COMMIT while one has a pending offset.
      *
      * @param wanted empty means all
      */
@@ -304,6 +362,15 @@ public final class GroupCore {
             return DecisionBuilder.reject(error.get());
         }
         Group known = context.groups().named(group);
+        List<FetchedOffset> unstable =
+                CommittedOffsets.unstable(known, wanted.isEmpty() ? Optional.empty() : Optional.of(wanted), context);
+        if (!unstable.isEmpty()) {
+            return DecisionBuilder.reject(GroupRequestValidation.error(
+                            ErrorCode.UNSTABLE_OFFSET_COMMIT,
+                            "open transactions hold " + unstable.size() + " offsets of group " + group
+                                    + "; retry when they have ended")
+                    .withRetryAfterMs(UNSTABLE_RETRY_MS));
+        }
         return DecisionBuilder.readOnly(
                 wanted.isEmpty() ? CommittedOffsets.all(known, context) : CommittedOffsets.of(known, wanted, context));
     }
@@ -312,15 +379,25 @@ public final class GroupCore {
      * Kafka's OffsetFetch: as {@link #fetchOffsets}, but also returns negative offsets.
      *
      * @param wanted absent means all
+     * @param requireStable whether to append an {@link FetchedOffset#unstable} entry for each pending partition
      */
-    public Decision<List<FetchedOffset>> storedOffsets(String group, Optional<List<NamedPartitions>> wanted) {
-        return DecisionBuilder.readOnly(CommittedOffsets.stored(context.groups().named(group), wanted, context));
+    public Decision<List<FetchedOffset>> storedOffsets(
+            String group, Optional<List<NamedPartitions>> wanted, boolean requireStable) {
+        Group known = context.groups().named(group);
+        List<FetchedOffset> offsets = new ArrayList<>(CommittedOffsets.stored(known, wanted, context));
+        if (requireStable) {
+            offsets.addAll(CommittedOffsets.unstable(known, wanted, context));
+        }
+        return DecisionBuilder.readOnly(offsets);
     }
 
     /** As {@link #fetchOffsets}, and restarts the retention period of the named partitions' offsets. */
     public Decision<List<FetchedOffset>> renewOffsets(String group, List<NamedPartitions> wanted, EventTime now) {
         Group known = context.groups().named(group);
-        if (known == null || known.isActive() || wanted.isEmpty()) {
+        if (known == null
+                || known.isActive()
+                || wanted.isEmpty()
+                || !known.pending().isEmpty()) {
             return fetchOffsets(group, wanted);
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
@@ -365,6 +442,7 @@ public final class GroupCore {
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         List.copyOf(known.offsets().keySet())
                 .forEach(partition -> builder.add(new StateChange.Offset(group, partition, null)));
+        known.pending().discardIf(partition -> true, builder);
         known.tombstones().forEach(builder::add);
         return builder.done();
     }

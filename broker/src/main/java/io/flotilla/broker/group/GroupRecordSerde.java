@@ -3,6 +3,7 @@ package io.flotilla.broker.group;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.broker.group.request.TransactionRef;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.CoordinatorRecord;
@@ -16,6 +17,8 @@ import io.flotilla.proto.internal.v1.GroupRecordValue;
 import io.flotilla.proto.internal.v1.GroupTargetKey;
 import io.flotilla.proto.internal.v1.GroupTargetValue;
 import io.flotilla.proto.internal.v1.GroupValue;
+import io.flotilla.proto.internal.v1.PendingOffsetKey;
+import io.flotilla.proto.internal.v1.PendingOffsetValue;
 import io.flotilla.proto.internal.v1.StoredPartitions;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,8 +73,30 @@ final class GroupRecordSerde {
                 Optional.of(new StateChange.Classic(
                         key.getClassic().getGroup(),
                         value == null ? null : GenerationSerde.decode(value.getClassic())));
+            case PENDING -> Optional.of(pending(key.getPending(), value));
             case KIND_NOT_SET -> Optional.empty();
         };
+    }
+
+    private static StateChange pending(PendingOffsetKey key, @Nullable GroupRecordValue value) {
+        return new StateChange.Pending(
+                key.getOffset().getGroup(),
+                new PartitionId(
+                        topic(key.getOffset().getTopicId()), key.getOffset().getPartition()),
+                new TransactionRef(key.getProducerId(), key.getProducerEpoch(), key.getTransactionNumber()),
+                value == null
+                        ? null
+                        : new PendingOffsets.Value(
+                                offset(value.getPending().getOffset()),
+                                value.getPending().getOrder()));
+    }
+
+    private static GroupOffsetKey key(String group, PartitionId partition) {
+        return GroupOffsetKey.newBuilder()
+                .setGroup(group)
+                .setTopicId(bytes(partition.topic()))
+                .setPartition(partition.partition())
+                .build();
     }
 
     private static GroupRecordKey key(StateChange change) {
@@ -85,10 +110,13 @@ final class GroupRecordSerde {
         } else if (change instanceof StateChange.Target target) {
             key.setTarget(GroupTargetKey.newBuilder().setGroup(change.group()).setMemberId(target.memberId()));
         } else if (change instanceof StateChange.Offset offset) {
-            key.setOffset(GroupOffsetKey.newBuilder()
-                    .setGroup(change.group())
-                    .setTopicId(bytes(offset.partition().topic()))
-                    .setPartition(offset.partition().partition()));
+            key.setOffset(key(change.group(), offset.partition()));
+        } else if (change instanceof StateChange.Pending pending) {
+            key.setPending(PendingOffsetKey.newBuilder()
+                    .setOffset(key(change.group(), pending.partition()))
+                    .setProducerId(pending.transaction().producerId())
+                    .setProducerEpoch(pending.transaction().producerEpoch())
+                    .setTransactionNumber(pending.transaction().number()));
         }
         return key.build();
     }
@@ -110,6 +138,12 @@ final class GroupRecordSerde {
         }
         if (change instanceof StateChange.Offset offset && offset.value() != null) {
             return value.setOffset(message(offset.value())).build();
+        }
+        if (change instanceof StateChange.Pending pending && pending.value() != null) {
+            return value.setPending(PendingOffsetValue.newBuilder()
+                            .setOffset(message(pending.value().offset()))
+                            .setOrder(pending.value().order()))
+                    .build();
         }
         return null;
     }

@@ -189,6 +189,13 @@ final class GroupUsage {
         } else if (change instanceof StateChange.Offset offset) {
             StoredOffset value = offset.value();
             add(0, 0, offsetGrowth(group, offset.partition(), value == null ? null : value.metadata()));
+        } else if (change instanceof StateChange.Pending pending) {
+            add(
+                    0,
+                    0,
+                    pendingSize(pending.value())
+                            - pendingSize(
+                                    group.pending().of(pending.partition()).get(pending.transaction())));
         }
     }
 
@@ -215,6 +222,11 @@ final class GroupUsage {
     static long offsetGrowth(@Nullable Group group, PartitionId partition, @Nullable String metadata) {
         StoredOffset stored = group == null ? null : group.offsets().get(partition);
         return (metadata == null ? 0 : offsetSize(metadata)) - (stored == null ? 0 : offsetSize(stored.metadata()));
+    }
+
+    /** A pending offset is in two indexes. */
+    static long pendingSize(PendingOffsets.@Nullable Value value) {
+        return value == null ? 0 : OFFSET_BYTES + offsetSize(value.offset().metadata());
     }
 
     private static long offsetSize(String metadata) {

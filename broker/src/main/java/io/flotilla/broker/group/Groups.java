@@ -1,16 +1,22 @@
 package io.flotilla.broker.group;
 
+import io.flotilla.model.id.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The persistent state of all groups of one {@code __consumer_offsets} partition. One thread. */
 final class Groups {
     private final NavigableMap<String, Group> byName = new TreeMap<>();
+    /** The names of the groups that have pending offsets. */
+    private final Set<String> withPending = new TreeSet<>();
+
     private final GroupUsage usage;
 
     Groups(GroupQuota quota) {
@@ -36,10 +42,19 @@ final class Groups {
         return Collections.unmodifiableCollection((name == null ? byName : byName.tailMap(name, false)).values());
     }
 
+    Set<String> withPending() {
+        return Collections.unmodifiableSet(withPending);
+    }
+
     void apply(StateChange change) {
         Group group = byName.computeIfAbsent(change.group(), Group::new);
         usage.charge(group, change);
         group.apply(change);
+        if (group.pending().isEmpty()) {
+            withPending.remove(group.name());
+        } else {
+            withPending.add(group.name());
+        }
         if (group.hasNoState()) {
             byName.remove(change.group());
             usage.onDelete(change.group());
@@ -62,6 +77,12 @@ final class Groups {
             group.targets().forEach((id, target) -> changes.add(new StateChange.Target(name, id, target)));
             group.offsets()
                     .forEach((partition, offset) -> changes.add(new StateChange.Offset(name, partition, offset)));
+            for (PartitionId partition : group.pending().partitions()) {
+                group.pending()
+                        .of(partition)
+                        .forEach((transaction, value) ->
+                                changes.add(new StateChange.Pending(name, partition, transaction, value)));
+            }
         }
         return changes;
     }

@@ -11,6 +11,7 @@ import io.flotilla.broker.group.classic.ClassicGroup;
 import io.flotilla.broker.group.classic.MemberIdentity;
 import io.flotilla.broker.group.request.JoinParams;
 import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Objects;
 import java.util.Optional;
@@ -59,6 +60,15 @@ final class MemberValidation {
         }
         String owner = group.memberOfInstance(join.instanceId().get());
         return owner == null || owner.equals(join.memberId()) ? null : owner;
+    }
+
+    /** As {@link #validateCommit}, but as in Kafka it accepts a non-member, and a group that is rebalancing. */
+    static Optional<FlotillaError> validateTransactionalCommit(
+            OffsetCommit commit, @Nullable Group group, long nowNanos) {
+        return commit.memberId().isEmpty() && commit.memberEpoch() <= 0
+                ? Optional.empty()
+                : validateCommit(commit, group, nowNanos)
+                        .filter(error -> error.code() != ErrorCode.REBALANCE_IN_PROGRESS);
     }
 
     /** Returns an error that applies to the whole commit. */

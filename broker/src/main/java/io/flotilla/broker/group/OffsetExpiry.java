@@ -35,7 +35,7 @@ final class OffsetExpiry {
             if (builder.size() >= GroupSettings.RECORDS_PER_TICK_MAX) {
                 return;
             }
-            if (!group.isActive()) {
+            if (!group.isActive() && group.pending().isEmpty()) {
                 expire(group, now.expiryMs() - context.settings().offsetsRetentionMs(), builder);
             }
             lastScanned = group.name();

@@ -1,6 +1,7 @@
 package io.flotilla.broker.group;
 
 import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.broker.group.request.TransactionRef;
 import io.flotilla.model.id.PartitionId;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,10 @@ sealed interface StateChange {
     record Member(String group, String memberId, @Nullable StoredMember value) implements StateChange {}
 
     record Target(String group, String memberId, @Nullable PartitionSet value) implements StateChange {}
+
+    record Pending(
+            String group, PartitionId partition, TransactionRef transaction, PendingOffsets.@Nullable Value value)
+            implements StateChange {}
 
     record Offset(
             String group, PartitionId partition, @Nullable StoredOffset value) implements StateChange {}

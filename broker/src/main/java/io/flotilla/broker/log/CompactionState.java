@@ -60,6 +60,11 @@ public final class CompactionState {
     /** Guarded by this: how far the log was cleaned, or {@link #NOT_CLEANED}. */
     private long cleanedTo = UNKNOWN;
 
+    /** {@code cleanedTo} as the cleaner last saw it, for the loop, which must not wait for this lock. */
+    private volatile long cleanedOffset;
+    /** See {@link #markerCleanupOffset}. Written by the loop. */
+    private volatile long markerCleanupOffset;
+
     /** The result of a segment swap. */
     public enum Outcome {
         DONE,
@@ -99,13 +104,30 @@ public final class CompactionState {
         onReady = listener;
     }
 
+    /** No batch below this offset needs a marker: the cleaner has applied each transaction's outcome. Any thread. */
+    public long cleanedOffset() {
+        return cleanedOffset;
+    }
+
+    /** The cleaner may remove the transaction markers below this offset, which no replica needs. Any thread. */
+    public long markerCleanupOffset() {
+        return markerCleanupOffset;
+    }
+
+    /** @param offset the lowest {@link #cleanedOffset} of all assigned replicas. Loop only. */
+    public void advanceMarkerCleanup(long offset) {
+        if (offset > markerCleanupOffset) {
+            markerCleanupOffset = offset;
+        }
+    }
+
     // ---- the cleaner's side ----
 
     /**
      * The snapshot of the log that one cleaning works on.
      *
      * @param checkpointedStart the durable log start offset; deleted records from here on may reappear after a restart
-     * @param limit all records below this offset are committed and durable, and their index files are written
+     * @param limit all records below this offset are stable and durable, and their index files are written
      */
     public record Claim(LogView view, long checkpointedStart, long limit, long cleanedTo, int changes) {}
 
@@ -125,8 +147,10 @@ public final class CompactionState {
     /** Takes a snapshot for cleaning. The first call reads the cleaner checkpoint. */
     public synchronized Claim snapshot() {
         int known = changes;
+        long stable = log.stableOffset(); // first, so that the view has the markers of all stable transactions
         var view = log.view();
-        long settled = Math.min(log.highWatermark(), log.durableEnd());
+        long settled = Math.min(stable, log.durableEnd());
+        cleanedOffset = Math.max(0, cleanedTo());
         long start = Math.min(view.logStart(), log.pendingDeletion().checkpointedStart());
         return new Claim(view, start, Math.min(settled, indexFiles.pendingFrom()), cleanedTo(), known);
     }
@@ -185,6 +209,7 @@ public final class CompactionState {
                 storage.disk().syncDirectory(storage.folder());
             });
             cleanedTo = offset;
+            cleanedOffset = offset;
         }
     }
 
@@ -263,6 +288,7 @@ public final class CompactionState {
             storage.disk().delete(storage.path(LogFileNames.CLEANER_CHECKPOINT));
             storage.disk().syncDirectory(storage.folder());
             cleanedTo = NOT_CLEANED;
+            cleanedOffset = 0;
         }
     }
 

@@ -28,6 +28,7 @@ public final class PartitionLog {
     private final CorruptionMarker corruption;
     private final TruncationTracker truncations = new TruncationTracker();
     private final IndexFiles indexFiles = new IndexFiles();
+    private final UncommittedMarkers uncommittedMarkers = new UncommittedMarkers();
     private final FlushState durable;
     private final SegmentsPendingDeletion pendingDeletion;
     private final CompactionState compaction;
@@ -39,6 +40,9 @@ public final class PartitionLog {
 
     /** The last value reported by the partition, for the next checkpoint. */
     private volatile long highWatermark;
+
+    /** The last stable offset at that high watermark, for the cleaner. */
+    private volatile long stableOffset;
 
     private volatile LogView view;
 
@@ -58,6 +62,8 @@ public final class PartitionLog {
         this.highWatermark = checkpointed.highWatermark();
         this.config = storage.config();
         this.view = newView();
+        uncommittedMarkers.load(segments.all(), highWatermark, producers.lastMarkerOffset());
+        this.stableOffset = lastStableOffset(Math.min(highWatermark, logEnd));
         this.pendingDeletion = new SegmentsPendingDeletion(storage, logStart, this::offsets, () -> config.retention());
         this.compaction = new CompactionState(this, storage, indexFiles, () -> config);
     }
@@ -140,6 +146,7 @@ public final class PartitionLog {
             segments.active().indexBatch(batch);
             epochs.assign(batch.leaderEpoch(), batch.baseOffset());
             producers.update(batch);
+            uncommittedMarkers.maybeAdd(batch);
         }
         logEnd = segments.active().nextOffset();
         indexFiles.countAppend(batches.sizeBytes());
@@ -317,6 +324,7 @@ public final class PartitionLog {
                 if (!producers.isUnaffectedByTruncation(cut.end())) {
                     producers = ProducerStateLoader.upTo(storage, segments.all(), cut.end());
                 }
+                uncommittedMarkers.truncateTo(cut.end());
                 logEnd = cut.end();
                 view = newView();
             }
@@ -356,6 +364,8 @@ public final class PartitionLog {
             IndexFiles.deleteAbove(storage, -1);
             segments.restartAt(offset);
             epochs.clear();
+            uncommittedMarkers.truncateTo(0);
+            stableOffset = offset;
             producers = new ProducerState(storage.config().producers());
             logStart = offset;
             logEnd = offset;
@@ -374,6 +384,7 @@ public final class PartitionLog {
     private void prepareTruncation(long offset, Runnable announcement) {
         durable.lowerTo(offset);
         highWatermark = Math.min(highWatermark, offset);
+        stableOffset = Math.min(stableOffset, logStart); // removing a marker reopens its transaction
         storage.health()
                 .runOrFailUnlessFull(() -> storage.checkpoint().lower(new LogOffsets(logStart, offset, highWatermark)));
         storage.health().runOrFailUnlessFull(() -> compaction.truncateCheckpoint(offset));
@@ -432,6 +443,26 @@ public final class PartitionLog {
     /** Remembers the partition's high watermark for the next checkpoint. */
     public void updateHighWatermark(long offset) {
         highWatermark = offset;
+        stableOffset = lastStableOffset(offset);
+    }
+
+    /**
+     * The last stable offset (LSO): the high watermark, or the first offset of the oldest transaction that has no
+     * committed marker. Loop only.
+     */
+    public long lastStableOffset(long highWatermark) {
+        long unstable = Math.min(producers.firstOpenOffset(), uncommittedMarkers.firstOffset(highWatermark));
+        if (corruption() != null) { // readers cannot see the markers of the segments after the corruption
+            for (LogSegment segment : segments.from(view.logEnd())) {
+                unstable = Math.min(unstable, segment.firstAbortedOffset());
+            }
+        }
+        return Math.min(highWatermark, Math.max(logStart, unstable));
+    }
+
+    /** The last stable offset as of {@link #updateHighWatermark}. Any thread; read it before the {@link #view}. */
+    long stableOffset() {
+        return stableOffset;
     }
 
     /** The last reported high watermark; initially the checkpointed one. */

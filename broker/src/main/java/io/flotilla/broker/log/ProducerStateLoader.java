@@ -6,9 +6,11 @@ import io.flotilla.broker.log.producer.ProducerState;
 import io.flotilla.broker.log.segment.BatchCursor;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogSegment;
+import io.flotilla.model.record.BatchView;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Rebuilds producer state from the newest valid snapshot and the batches after it. */
@@ -23,13 +25,22 @@ public final class ProducerStateLoader {
         var snapshot = newestSnapshot(storage, new TreeSet<>(storage.files()), end);
         var producers = snapshot == null ? new ProducerState(storage.config().producers()) : snapshot.producers();
         long from = snapshot == null ? segments.get(0).baseOffset() : snapshot.offset();
+        replay(segments, from, producers::update);
+        return producers;
+    }
+
+    /** Visits the headers of the batches from this offset on. Transaction markers are whole and verified. */
+    static void replay(List<LogSegment> segments, long from, Consumer<BatchView> visitor) {
         for (var segment : segments) {
             if (segment.nextOffset() > from) {
                 int position = segment.index().positionAtOrBelow(from - segment.baseOffset());
                 var cursor = new BatchCursor(segment.file(), position, segment.sizeBytes());
-                while (cursor.advance()) {
+                for (long expected = segment.baseOffset(); cursor.advance(); expected = cursor.nextOffset()) {
+                    if (cursor.isCorruptMarker()) {
+                        throw new CorruptLogException(expected, segment + " is corrupt at byte " + cursor.position());
+                    }
                     if (cursor.batch().baseOffset() >= from) {
-                        producers.update(cursor.batch());
+                        visitor.accept(cursor.batch());
                     }
                 }
                 if (cursor.defect() != null) {
@@ -39,7 +50,6 @@ public final class ProducerStateLoader {
                 }
             }
         }
-        return producers;
     }
 
     /** The newest valid snapshot among the files at or below the offset; null if none. */

@@ -29,6 +29,7 @@ import io.flotilla.broker.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.partition.replication.ReplicaResponseCallback;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
+import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.broker.partition.request.Cancellation;
 import io.flotilla.broker.partition.request.DelayedFetch;
 import io.flotilla.broker.partition.request.DeleteRecordsParams;
@@ -42,6 +43,7 @@ import io.flotilla.broker.partition.request.LogBounds;
 import io.flotilla.broker.partition.request.OffsetSearch;
 import io.flotilla.broker.partition.request.OffsetSearchParams;
 import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -49,6 +51,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.BatchValidator;
+import io.flotilla.model.record.TransactionMarker;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -308,6 +311,11 @@ public final class Partition implements FollowerPartition {
         }
     }
 
+    /** Ends a transaction in this partition, and responds once its marker is committed. Safe to repeat. */
+    public void writeMarker(TransactionMarker marker, CallContext caller, ResultCallback<AppendResult> callback) {
+        submit(callback, () -> guard(() -> role.writeMarker(marker, caller, callback)));
+    }
+
     /** Reads committed batches, waiting for them until the fetch's deadline. */
     public Cancellation fetch(FetchParams params, ResultCallback<FetchResult> callback) {
         DelayedFetch fetch = new DelayedFetch(params, callback);
@@ -497,7 +505,7 @@ public final class Partition implements FollowerPartition {
 
     private void publishCommittedLog() {
         if (role instanceof LeaderReplica && activePause == null) {
-            publisher().publish(log().view(), role.highWatermark(), role.leaderEpoch());
+            publisher().publish(log(), role.highWatermark(), role.leaderEpoch());
         } else {
             publisher().withdraw();
         }

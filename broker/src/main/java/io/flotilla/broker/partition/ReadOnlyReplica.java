@@ -10,6 +10,7 @@ import io.flotilla.broker.log.segment.LogView;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.broker.partition.context.ReplicaRole;
+import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.DelayedFetch;
 import io.flotilla.broker.partition.request.EpochEndParams;
 import io.flotilla.broker.partition.request.EpochEndResult;
@@ -75,10 +76,10 @@ final class ReadOnlyReplica implements ReplicaRole {
     }
 
     private void read(FetchParams params, ResultCallback<FetchResult> callback) {
-        int bytesMax = Math.min(params.maxBytes(), params.maxBatchBytes());
+        CommittedLog log = CommittedLog.of(context.log(), readableEnd(), leaderEpoch);
         LogSlice slice;
         try {
-            slice = view().read(params.offset(), bytesMax, readableEnd());
+            slice = log.slice(params);
         } catch (CorruptLogException more) { // below the known corruption
             callback.onFailure(context.errors().lastReplicaCorrupt(more.corruption(), more.offset()));
             return;
@@ -89,14 +90,13 @@ final class ReadOnlyReplica implements ReplicaRole {
         if (slice == null) {
             callback.onFailure(
                     context.errors().outOfRange(params.offset(), context.log().logStart(), readableEnd()));
-        } else if (slice.isEmpty()) { // the batch extends past the readable end
+        } else if (slice.isEmpty()) { // the batch extends past the readable end, or its transaction is open
             callback.onFailure(unavailableError());
         } else if (slice.length() > params.maxBatchBytes()) {
             slice.close();
             callback.onFailure(context.errors().batchTooLargeForClient(slice.length(), params.maxBatchBytes()));
         } else {
-            callback.onResult(
-                    new FetchResult(slice, readableEnd(), context.log().logStart(), leaderEpoch));
+            callback.onResult(log.result(slice));
         }
     }
 
@@ -113,7 +113,8 @@ final class ReadOnlyReplica implements ReplicaRole {
             callback.onResult(() -> start);
         } else if (params.spec() == OffsetSpec.TIMESTAMP) {
             LogView view = view();
-            long upper = readableEnd();
+            long upper =
+                    CommittedLog.of(context.log(), readableEnd(), leaderEpoch).readableEnd(params.readCommitted());
             LeaderEpochCache epochs = context.log().epochs().copy();
             callback.onResult(() -> view.findByTimestamp(params.timestampMs(), upper)
                     .map(found -> new OffsetSearchResult(

@@ -12,6 +12,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchRegion;
@@ -104,7 +105,9 @@ public final class ReplicaDigester {
         boolean add(BatchView batch) {
             count++;
             bytes += batch.sizeBytes();
-            cleaned |= batch.recordCount() <= batch.lastOffsetDelta() || batch.deleteHorizonMs() >= 0;
+            cleaned |= batch.recordCount() <= batch.lastOffsetDelta()
+                    || batch.deleteHorizonMs() >= 0
+                    || (TransactionalProducerIds.contains(batch.producerId()) && !batch.isTransactional());
             sha256.update(batch.entry());
             return bytesMax <= 0 || bytes < bytesMax;
         }
@@ -120,8 +123,13 @@ public final class ReplicaDigester {
         }
 
         boolean learn(BatchView batch) {
+            boolean visible = !batch.isControl()
+                    && !(batch.isTransactional()
+                            && range.log()
+                                    .abortedIn(batch.baseOffset(), batch.nextOffset())
+                                    .contains(batch));
             RecordReader records = RecordReader.of(batch);
-            while (records.next()) {
+            while (visible && records.next()) {
                 ByteBuffer key = keyWithin(records);
                 if (key != null && !latest.put(key, records.offset())) {
                     throw refused("the replica has more than " + KEYS_MAX + " keys, the limit for verification");

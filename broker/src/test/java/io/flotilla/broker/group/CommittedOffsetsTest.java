@@ -245,8 +245,9 @@ class CommittedOffsetsTest {
     }
 
     private List<FetchedOffset> stored() {
-        return ((Accepted<List<FetchedOffset>>)
-                        group.core().storedOffsets(GROUP, Optional.empty()).result())
+        return ((Accepted<List<FetchedOffset>>) group.core()
+                        .storedOffsets(GROUP, Optional.empty(), false)
+                        .result())
                 .value();
     }
 

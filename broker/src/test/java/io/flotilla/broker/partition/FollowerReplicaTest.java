@@ -26,7 +26,8 @@ class FollowerReplicaTest {
         assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EpochEnd.NO_EPOCH);
         partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
         assertThat(partition.log().logEnd()).isEqualTo(2);
-        assertThat(partition.sent.get(1).type()).isEqualTo(new ReplicaRequestType.Fetch(2, 0, EPOCH, 0, 1 << 20, 16));
+        assertThat(partition.sent.get(1).type())
+                .isEqualTo(new ReplicaRequestType.Fetch(2, 0, EPOCH, 0, 1 << 20, 16, 0));
     }
 
     @Test

@@ -38,6 +38,7 @@ import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.broker.partition.request.OffsetSearch;
 import io.flotilla.broker.partition.request.OffsetSearchParams;
 import io.flotilla.broker.partition.request.OffsetSpec;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
@@ -59,6 +60,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     static final long FREE_BYTES_MIN = 4_000;
     private static final long BROKER_EPOCH = 100;
 
+    final RecordingTransactionClient transactions = new RecordingTransactionClient();
     final ManualClock clock = new ManualClock();
     final RestartableLog storage;
     final List<IsrProposal> proposals = new ArrayList<>();
@@ -107,7 +109,8 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 broker -> "host" + broker + ":9092",
                 this,
                 logFiles::add,
-                new Validators(validations::add, largeValidations::add));
+                new Validators(validations::add, largeValidations::add),
+                transactions);
         PartitionConfig config = new PartitionConfig(
                 new PartitionId(new TopicId(new UUID(1, 1)), 0),
                 storage.log(),
@@ -200,7 +203,8 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         RecordingCallback<AppendResult> callback = new RecordingCallback<>();
         var converted = new AppendRequest.KafkaOrigin(batch.remaining(), null, () -> mayStartAtAnySequence);
         partition.append(
-                new AppendRequest(caller(1_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, converted), callback);
+                new AppendRequest(caller(1_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, converted, null),
+                callback);
         settle();
         return callback;
     }

@@ -93,7 +93,7 @@ class PipelinedFetchTest {
     }
 
     private PartitionFixture fetchedBy(PartitionFixture leader, int maxBytes, int maxResponses) {
-        var fetch = new ReplicaRequestType.Fetch(0, 0, EpochEnd.NO_EPOCH, 0, maxBytes, maxResponses);
+        var fetch = new ReplicaRequestType.Fetch(0, 0, EpochEnd.NO_EPOCH, 0, maxBytes, maxResponses, 0);
         leader.partition.onReplicaRequest(
                 PartitionFixture.stream(2),
                 new ReplicaRequest(EPOCH, 42, 1, 0, fetch),
@@ -102,7 +102,8 @@ class PipelinedFetchTest {
     }
 
     private static void receive(PartitionFixture follower, ReplicaRequest fetch, long offset, ByteBuffer batches) {
-        var header = new ReplicaResponseHeader(EPOCH, fetch.session(), offset, 0, 0, 0, null, null, null, null, true);
+        var header =
+                new ReplicaResponseHeader(EPOCH, fetch.session(), offset, 0, 0, 0, null, null, null, null, true, 0);
         follower.partition.onResponse(2, new ReceivedResponse(header, batches), () -> {});
         follower.settle();
     }

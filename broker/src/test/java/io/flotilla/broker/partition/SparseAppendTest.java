@@ -152,7 +152,7 @@ class SparseAppendTest {
         ReplicaRequest fetch = follower.lastSent();
         ReplicaResponseHeader sent = leader.fetchedBy(2, 0, -1).get().header();
         var header = new ReplicaResponseHeader(
-                7, fetch.session(), 0, 4, sent.logStart(), 0, null, null, null, sent.producerSnapshot(), false);
+                7, fetch.session(), 0, 4, sent.logStart(), 0, null, null, null, sent.producerSnapshot(), false, 0);
         follower.partition.onResponse(2, new ReceivedResponse(header, ByteBuffer.allocate(0)), () -> {});
         follower.settle().receivesWithLogStart(2, logStart, 4, TestBatches.stored(2, 7, 1, 2));
 
@@ -177,6 +177,7 @@ class SparseAppendTest {
                         Acks.ALL,
                         TestBatches.together(batches),
                         new AppendRequest.Sparse(previous, Runnable::run),
+                        null,
                         null),
                 callback);
         leader.settle();

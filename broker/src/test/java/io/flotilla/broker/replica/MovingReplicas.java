@@ -29,6 +29,7 @@ import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.partition.request.AppendResult;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.disk.DiskException;
@@ -132,7 +133,8 @@ final class MovingReplicas {
                     broker -> "client" + broker + ":9092",
                     new NoEvents(),
                     tasks::add,
-                    new Validators(Runnable::run));
+                    new Validators(Runnable::run),
+                    new RecordingTransactionClient());
         }
 
         /** Runs all queued tasks, but no round of the mover. */

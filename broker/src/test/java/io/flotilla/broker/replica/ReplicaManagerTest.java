@@ -39,6 +39,7 @@ import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.partition.request.AppendResult;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
@@ -155,7 +156,8 @@ class ReplicaManagerTest {
                     broker -> "client" + broker + ":9092",
                     new NoEvents(),
                     diskTasks::add,
-                    new Validators(Runnable::run));
+                    new Validators(Runnable::run),
+                    new RecordingTransactionClient());
         }
 
         void settle() {

@@ -26,6 +26,7 @@ import io.flotilla.broker.partition.context.Validators;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.partition.replication.ReplicaSessionIds;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.rpc.data.LogService;
 import io.flotilla.broker.rpc.replication.GrpcFailureProbe;
@@ -124,7 +125,8 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 broker -> "client" + broker + ":9092",
                 this,
                 flushing,
-                new Validators(Runnable::run));
+                new Validators(Runnable::run),
+                new RecordingTransactionClient());
         this.partition = new Partition(
                 new PartitionConfig(
                         TwoBrokers.PARTITION,

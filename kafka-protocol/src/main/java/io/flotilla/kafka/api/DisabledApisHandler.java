@@ -16,8 +16,6 @@ final class DisabledApisHandler {
 
     static ApiMessage handle(KafkaRequest request) {
         return switch (request.api()) {
-            case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT ->
-                request.errorResponse(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NO_TRANSACTIONS);
             case DESCRIBE_TRANSACTIONS -> request.errorResponse(Errors.TRANSACTIONAL_ID_NOT_FOUND, NO_TRANSACTIONS);
             case LIST_TRANSACTIONS -> new ListTransactionsResponseData();
             case DESCRIBE_PRODUCERS ->

@@ -14,13 +14,23 @@ final class Features {
     private static final Map<String, Integer> FIXED = new TreeMap<>(Map.of("metadata.version", 30, "group.version", 1));
 
     private static final String FEATURE_LEVEL = "flotilla.version";
+    private static final String TRANSACTION_VERSION = "transaction.version";
+    /** KIP-890: brokers add partitions to transactions, and each transaction has its own epoch. */
+    private static final int EPOCH_BUMPS = 2;
+
+    /** Older clients reject a feature range that starts at 0 (KAFKA-17011). */
+    private static final short ZERO_LEVEL_VERSION = 4;
 
     private Features() {}
 
     /** Omits finalized features until the broker has metadata. Their epoch is the feature level, which only rises. */
-    static void addTo(ApiVersionsResponseData response, MetadataImage image) {
+    static void addTo(ApiVersionsResponseData response, MetadataImage image, short version) {
         FIXED.forEach((name, level) -> addSupported(response, name, level, level));
         addSupported(response, FEATURE_LEVEL, FeatureRange.CURRENT.min(), FeatureRange.CURRENT.max());
+        addSupported(response, TRANSACTION_VERSION, version >= ZERO_LEVEL_VERSION ? 0 : 1, EPOCH_BUMPS);
+        if (image.featureLevel() >= FeatureRange.TRANSACTIONS) {
+            addFinalized(response, TRANSACTION_VERSION, EPOCH_BUMPS);
+        }
         if (image.revision() > 0) {
             FIXED.forEach((name, level) -> addFinalized(response, name, level));
             addFinalized(response, FEATURE_LEVEL, image.featureLevel());

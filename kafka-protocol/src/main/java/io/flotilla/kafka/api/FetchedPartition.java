@@ -25,6 +25,7 @@ final class FetchedPartition {
 
     private final int bytesMax;
     private final short version;
+    private final boolean readCommitted;
 
     /** The client's fetch offset, unless {@link #skipEmptyBatches} has advanced it. */
     private long fetchOffset;
@@ -41,7 +42,8 @@ final class FetchedPartition {
     /** The batches that were read have no records, and more batches follow. */
     private boolean onlyEmptyBatches;
 
-    FetchedPartition(SessionPartition wanted, short version) {
+    FetchedPartition(SessionPartition wanted, short version, boolean readCommitted) {
+        this.readCommitted = readCommitted;
         this.wanted = wanted;
         this.version = version;
         this.bytesMax = wanted.maxBytes;
@@ -58,14 +60,15 @@ final class FetchedPartition {
     PollParams poll(int shareBytes, boolean onLoop) {
         StoredRecords.release(response.setErrorCode(Errors.NONE.code()));
         int maxBytes = (int) Math.min((long) bytesMax + FRAMING_BYTES, shareBytes);
-        return new PollParams(key().topic(), key().partition(), wanted.leaderEpoch, fetchOffset, maxBytes, onLoop);
+        return new PollParams(
+                key().topic(), key().partition(), wanted.leaderEpoch, fetchOffset, maxBytes, onLoop, readCommitted);
     }
 
     void onResult(FetchResult result) {
         slice = result.records();
         nextOffset = result.records().nextOffset();
         response.setHighWatermark(result.highWatermark())
-                .setLastStableOffset(result.highWatermark())
+                .setLastStableOffset(result.lastStableOffset())
                 .setLogStartOffset(result.logStart());
     }
 
@@ -84,9 +87,13 @@ final class FetchedPartition {
         return slice == null ? 0 : slice.length();
     }
 
-    /** Whether waiting cannot add records: the poll failed, or the slice ends below the high watermark. */
+    /** Whether waiting cannot add records: the poll failed, or the slice ends before the readable batches do. */
     boolean isComplete() {
-        return response.errorCode() != Errors.NONE.code() || nextOffset < response.highWatermark();
+        return response.errorCode() != Errors.NONE.code() || nextOffset < readableEnd();
+    }
+
+    private long readableEnd() {
+        return readCommitted ? response.lastStableOffset() : response.highWatermark();
     }
 
     /** Whether the response has all of this partition's committed batches. */
@@ -119,13 +126,13 @@ final class FetchedPartition {
             onFailure(failure);
         }
         nextOffset = batches.nextOffset();
-        onlyEmptyBatches = !batches.hasRecords() && bytes > 0 && nextOffset < response.highWatermark();
+        onlyEmptyBatches = !batches.hasRecords() && bytes > 0 && nextOffset < readableEnd();
         return bytes;
     }
 
     /**
-     * If the last read found only batches that compaction has emptied, advances the fetch offset past them and returns
-     * true. kafkajs would otherwise fetch them forever.
+     * If the last read found only batches without records, advances the fetch offset past them and returns true.
+     * kafkajs would otherwise fetch them forever.
      */
     boolean skipEmptyBatches() {
         if (!onlyEmptyBatches) {

@@ -1,10 +1,13 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.FindCoordinatorsRequest;
 import io.flotilla.proto.v1.GroupCoordinator;
 import java.util.List;
@@ -17,10 +20,9 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Handles FindCoordinator.
  *
- * @param unsupported the error for a transactional id
+ * @param unsupported the error for a transactional id below the feature level of transactions
  */
 record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
-    static final String NO_TRANSACTIONS = "Flotilla does not support transactions; unset transactional.id";
 
     private static final byte GROUP = 0;
     private static final byte TRANSACTION = 1;
@@ -44,11 +46,15 @@ record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
     }
 
     private CompletableFuture<List<Coordinator>> find(byte type, List<String> keys, CallContext caller) {
-        if (type != GROUP) {
-            String message = type == TRANSACTION ? NO_TRANSACTIONS : "Flotilla has no coordinator of type " + type;
-            Errors error = type == TRANSACTION ? unsupported : Errors.INVALID_REQUEST;
-            return CompletableFuture.completedFuture(
-                    keys.stream().map(key -> failed(key, error, message)).toList());
+        if (type == TRANSACTION) {
+            return CompletableFutures.allAsList(keys.stream()
+                    .map(id -> findTransactionCoordinator(id, caller))
+                    .toList());
+        } else if (type != GROUP) {
+            String message = "Flotilla has no coordinator of type " + type;
+            return CompletableFuture.completedFuture(keys.stream()
+                    .map(key -> failed(key, Errors.INVALID_REQUEST, message))
+                    .toList());
         }
         return Chunks.run(
                 keys,
@@ -69,26 +75,42 @@ record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
                                         .toList()));
     }
 
+    private CompletableFuture<Coordinator> findTransactionCoordinator(String id, CallContext caller) {
+        return context.transactions().findCoordinator(id, caller).handle((brokerId, failure) -> {
+            if (failure == null) {
+                return coordinator(InternalTopics.TRANSACTION_STATE, id, brokerId);
+            }
+            FlotillaError error = KafkaErrors.of(failure);
+            return error.code() == ErrorCode.UNSUPPORTED_VERSION
+                    ? failed(id, unsupported, KafkaErrors.message(error))
+                    : failed(id, error);
+        });
+    }
+
     private Coordinator coordinator(GroupCoordinator found) {
-        if (found.hasError()) {
-            return failed(found.getGroup(), KafkaErrors.of(found.getError()));
-        }
-        if (found.getEndpoint().isEmpty()) {
-            return failed(found.getGroup(), Errors.COORDINATOR_NOT_AVAILABLE, "the coordinator is not registered");
-        }
-        if (context.apis().isolation().isIsolatedCoordinator(context.image(), found.getGroup())) {
+        return found.hasError()
+                ? failed(found.getGroup(), KafkaErrors.of(found.getError()))
+                : coordinator(InternalTopics.CONSUMER_OFFSETS, found.getGroup(), found.getBrokerId());
+    }
+
+    private Coordinator coordinator(String topic, String key, int brokerId) {
+        MetadataImage image = context.image();
+        if (context.apis().isolation().isIsolatedCoordinator(image, topic, key)) {
             return failed(
-                    found.getGroup(),
+                    key,
                     Errors.COORDINATOR_NOT_AVAILABLE,
                     "this broker has lost contact with the cluster; another broker may be the coordinator now");
         }
-        Endpoint endpoint = Endpoint.parse(found.getEndpoint());
-        return new Coordinator()
-                .setKey(found.getGroup())
-                .setErrorMessage(null)
-                .setNodeId(found.getBrokerId())
-                .setHost(endpoint.host())
-                .setPort(endpoint.port());
+        return image.brokers()
+                .broker(brokerId)
+                .flatMap(LiveBroker::evenIfFenced)
+                .map(broker -> new Coordinator()
+                        .setKey(key)
+                        .setErrorMessage(null)
+                        .setNodeId(brokerId)
+                        .setHost(broker.host())
+                        .setPort(broker.port()))
+                .orElseGet(() -> failed(key, Errors.COORDINATOR_NOT_AVAILABLE, "the coordinator is not registered"));
     }
 
     private static Coordinator failed(String key, FlotillaError error) {

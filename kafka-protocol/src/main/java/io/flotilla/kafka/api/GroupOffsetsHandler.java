@@ -50,6 +50,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /** Handles OffsetCommit, OffsetFetch and OffsetDelete. Kafka and gRPC clients share the same committed offsets. */
 record GroupOffsetsHandler(KafkaContext context) {
@@ -71,7 +72,12 @@ record GroupOffsetsHandler(KafkaContext context) {
                 var result = new OffsetCommitResponsePartition().setPartitionIndex(partition.partitionIndex());
                 results.partitions().add(result);
                 pending.add(result);
-                offsets.add(offset(named, partition));
+                offsets.add(offset(
+                        named,
+                        partition.partitionIndex(),
+                        partition.committedOffset(),
+                        partition.committedLeaderEpoch(),
+                        partition.committedMetadata()));
             }
         }
         return Chunks.run(
@@ -91,14 +97,14 @@ record GroupOffsetsHandler(KafkaContext context) {
         return new NamedTopic(name, version >= TOPIC_ID_VERSION ? Optional.of(TopicIds.of(id)) : Optional.empty());
     }
 
-    private static OffsetCommit.Entry offset(NamedTopic topic, OffsetCommitRequestPartition partition) {
-        int epoch = partition.committedLeaderEpoch();
+    static OffsetCommit.Entry offset(
+            NamedTopic topic, int partition, long offset, int epoch, @Nullable String metadata) {
         return new OffsetCommit.Entry(
                 topic,
-                partition.partitionIndex(),
-                OptionalLong.of(partition.committedOffset()),
+                partition,
+                OptionalLong.of(offset),
                 epoch < 0 ? OptionalInt.empty() : OptionalInt.of(epoch),
-                Objects.requireNonNullElse(partition.committedMetadata(), ""));
+                Objects.requireNonNullElse(metadata, ""));
     }
 
     private CompletionStage<List<Errors>> commit(
@@ -110,7 +116,7 @@ record GroupOffsetsHandler(KafkaContext context) {
                 body.generationIdOrMemberEpoch(),
                 offsets);
         return context.groups()
-                .commit(commit, caller)
+                .commit(commit, null, caller)
                 .handle((results, failure) -> failure != null
                         ? Collections.nCopies(offsets.size(), commitError(KafkaErrors.of(failure), version))
                         : results.stream()
@@ -162,8 +168,8 @@ record GroupOffsetsHandler(KafkaContext context) {
         if (request.version() >= BATCHED_VERSION) {
             Map<String, CompletableFuture<OffsetFetchResponseGroup>> groups = new LinkedHashMap<>();
             body.groups()
-                    .forEach(group ->
-                            groups.computeIfAbsent(group.groupId(), id -> fetch(group, request.version(), caller)));
+                    .forEach(group -> groups.computeIfAbsent(
+                            group.groupId(), id -> fetch(group, request.version(), body.requireStable(), caller)));
             return CompletableFutures.allAsList(List.copyOf(groups.values()))
                     .thenApply(found -> new OffsetFetchResponseData().setGroups(found));
         }
@@ -175,11 +181,12 @@ record GroupOffsetsHandler(KafkaContext context) {
                             .setPartitionIndexes(topic.partitionIndexes()))
                     .toList());
         }
-        return fetch(group, request.version(), caller).thenApply(found -> unbatched(found, request.version()));
+        return fetch(group, request.version(), body.requireStable(), caller)
+                .thenApply(found -> unbatched(found, request.version()));
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> fetch(
-            OffsetFetchRequestGroup group, short version, CallContext caller) {
+            OffsetFetchRequestGroup group, short version, boolean requireStable, CallContext caller) {
         var topics = new FetchedTopics();
         List<NamedPartitions> wanted = new ArrayList<>();
         boolean all = group.topics() == null;
@@ -193,7 +200,8 @@ record GroupOffsetsHandler(KafkaContext context) {
             }
         }
         return context.groups()
-                .fetchStoredOffsets(group.groupId(), all ? Optional.empty() : Optional.of(wanted), caller)
+                .fetchStoredOffsets(
+                        group.groupId(), all ? Optional.empty() : Optional.of(wanted), requireStable, caller)
                 .handle((found, failure) -> {
                     var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
                     if (failure != null) {
@@ -240,7 +248,8 @@ record GroupOffsetsHandler(KafkaContext context) {
             entry(topic(name, TopicIds.toUuid(offset.id()), version), offset.partition())
                     .setCommittedOffset(offset.offset())
                     .setCommittedLeaderEpoch(offset.leaderEpoch().orElse(-1))
-                    .setMetadata(offset.metadata());
+                    .setMetadata(offset.metadata())
+                    .setErrorCode((offset.isUnstable() ? Errors.UNSTABLE_OFFSET_COMMIT : Errors.NONE).code());
         }
 
         List<OffsetFetchResponseTopics> toResponse() {

@@ -88,15 +88,8 @@ public final class KafkaApis {
                         request.api() == SupportedApi.SYNC_GROUP ? KafkaErrors::ofSyncGroup : KafkaErrors::ofMembership,
                         () -> new MembershipHandler(context, request, caller).handle());
             case LIST_GROUPS, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE, DELETE_GROUPS ->
-                orError(
-                        request,
-                        KafkaErrors::ofCoordinator,
-                        () -> new GroupAdminHandler(context, request, caller).handle());
-            case OFFSET_DELETE ->
-                orError(
-                        request,
-                        KafkaErrors::ofCoordinator,
-                        () -> new GroupOffsetsHandler(context).delete(request, caller));
+                coordinator(request, new GroupAdminHandler(context, request, caller)::handle);
+            case OFFSET_DELETE -> coordinator(request, () -> new GroupOffsetsHandler(context).delete(request, caller));
             case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
                 admin(request, new TopicsHandler(context, request, caller)::handle);
             case DESCRIBE_TOPIC_PARTITIONS ->
@@ -114,7 +107,8 @@ public final class KafkaApis {
                 admin(request, new UsersHandler(context, request, caller)::handle);
             case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS ->
                 admin(request, new QuotasHandler(context, request, caller)::handle);
-            case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT -> disabled(request);
+            case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT ->
+                PendingResponse.of(new TransactionsHandler(context, request, caller).handle());
             case DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS -> disabled(request);
             case CREATE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN ->
                 disabled(request);
@@ -125,6 +119,11 @@ public final class KafkaApis {
     private static PendingResponse admin(
             KafkaRequest request, Supplier<CompletionStage<? extends ApiMessage>> handler) {
         return orError(request, KafkaErrors::ofAdmin, handler);
+    }
+
+    private static PendingResponse coordinator(
+            KafkaRequest request, Supplier<CompletionStage<? extends ApiMessage>> handler) {
+        return orError(request, KafkaErrors::ofCoordinator, handler);
     }
 
     private static PendingResponse disabled(KafkaRequest request) {
@@ -152,7 +151,7 @@ public final class KafkaApis {
         if (request.body() instanceof ApiVersionsRequestData body) {
             javaClient = body.clientSoftwareName().equals("apache-kafka-java");
             if (request.version() >= FEATURES_VERSION) {
-                Features.addTo(response, context.image());
+                Features.addTo(response, context.image(), request.version());
             }
             return response;
         }
@@ -160,19 +159,20 @@ public final class KafkaApis {
     }
 
     /**
-     * The error code that makes this client fail at once and show the broker's message. The Java client hides the
-     * message of an authorization error, and librdkafka retries every other error.
+     * The error code for a cluster below the feature level of transactions, which makes this client fail at once and
+     * show the broker's message. The Java client hides the message of an authorization error, and librdkafka retries
+     * every other error.
      */
     private Errors noTransactions() {
         return javaClient ? Errors.UNSUPPORTED_VERSION : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
     }
 
     private CompletableFuture<InitProducerIdResponseData> initProducerId(KafkaRequest request, CallContext caller) {
-        var response = new InitProducerIdResponseData().setProducerId(-1).setProducerEpoch((short) -1);
         if (request.body(InitProducerIdRequestData.class).transactionalId() != null) {
-            return CompletableFuture.completedFuture(
-                    response.setErrorCode(noTransactions().code()));
+            return new TransactionsHandler(context, request, caller).initProducerId();
         }
+        var response = new InitProducerIdResponseData().setProducerId(-1).setProducerEpoch((short) -1);
+
         CompletableFuture<InitProducerResponse> id =
                 ProduceApi.initProducer(context.apis().producerIds(), context.authorizer(), caller);
         Future<?> timer = loop.schedule(() -> id.cancel(false), PRODUCER_ID_WAIT_SECONDS, TimeUnit.SECONDS);

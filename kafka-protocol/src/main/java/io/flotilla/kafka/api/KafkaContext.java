@@ -8,6 +8,7 @@ import io.flotilla.broker.api.data.ProducerIdSource;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.api.metadata.MetadataApi;
+import io.flotilla.broker.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.network.MessagePool;
@@ -55,6 +56,7 @@ public record KafkaContext(
     public record Apis(
             ProducerIdSource producerIds,
             GroupApi groups,
+            KafkaTransactionApi transactions,
             AdminApi admin,
             MetadataApi metadata,
             IsolationDetector isolation) {}
@@ -78,6 +80,10 @@ public record KafkaContext(
 
     GroupApi groups() {
         return apis.groups();
+    }
+
+    KafkaTransactionApi transactions() {
+        return apis.transactions();
     }
 
     MetadataImage image() {

@@ -6,6 +6,7 @@ import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.proto.v1.EpochQuery;
 import io.flotilla.proto.v1.EpochResult;
+import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.ListOffsetsQuery;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOffsetsResponse;
@@ -46,6 +47,7 @@ record LogOffsetsHandler(KafkaContext context) {
     private static final Map<Long, Integer> FIRST_VERSIONS = Map.of(
             LATEST, 1, EARLIEST, 1, MAX_TIMESTAMP, 7, EARLIEST_LOCAL, 8, LATEST_TIERED, 9, EARLIEST_PENDING_UPLOAD, 11);
 
+    private static final byte READ_COMMITTED = 1;
     private static final short LEADER_EPOCH_VERSION = 4;
     private static final short OFFSET_NOT_AVAILABLE_VERSION = 5;
 
@@ -54,7 +56,11 @@ record LogOffsetsHandler(KafkaContext context) {
         var response = new ListOffsetsResponseData();
         List<ListOffsetsQuery> queries = new ArrayList<>();
         List<Consumer<ListOffsetsResult>> pending = new ArrayList<>();
-        for (ListOffsetsTopic topic : request.body(ListOffsetsRequestData.class).topics()) {
+        ListOffsetsRequestData body = request.body(ListOffsetsRequestData.class);
+        IsolationLevel isolation = body.isolationLevel() == READ_COMMITTED
+                ? IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                : IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED;
+        for (ListOffsetsTopic topic : body.topics()) {
             var results = new ListOffsetsTopicResponse().setName(topic.name());
             response.topics().add(results);
             for (ListOffsetsPartition partition : topic.partitions()) {
@@ -64,7 +70,7 @@ record LogOffsetsHandler(KafkaContext context) {
                 if (timestamp < 0 && version < FIRST_VERSIONS.getOrDefault(timestamp, Integer.MAX_VALUE)) {
                     result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                 } else {
-                    queries.add(query(topic.name(), partition));
+                    queries.add(query(topic.name(), partition, isolation));
                     pending.add(found -> fill(result, found, timestamp, version));
                 }
             }
@@ -87,8 +93,9 @@ record LogOffsetsHandler(KafkaContext context) {
                 });
     }
 
-    private static ListOffsetsQuery query(String topic, ListOffsetsPartition partition) {
+    private static ListOffsetsQuery query(String topic, ListOffsetsPartition partition, IsolationLevel isolation) {
         ListOffsetsQuery.Builder query = ListOffsetsQuery.newBuilder()
+                .setIsolationLevel(isolation)
                 .setTopic(TopicRef.newBuilder().setName(topic))
                 .setPartition(partition.partitionIndex());
         if (partition.currentLeaderEpoch() >= 0) {

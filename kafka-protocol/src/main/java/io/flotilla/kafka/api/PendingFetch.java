@@ -23,6 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -153,8 +154,9 @@ final class PendingFetch {
         int sliceBytesMax = isCapped(bytesMax) ? partitionBytesMax : bytesMax + FetchedPartition.FRAMING_BYTES;
         partitions.clear();
         for (SessionPartition wanted : session.activePartitions()) {
-            FetchedPartition partition =
-                    wanted.fetched == null ? new FetchedPartition(wanted, version) : wanted.fetched;
+            FetchedPartition partition = wanted.fetched == null
+                    ? new FetchedPartition(wanted, version, body.isolationLevel() == IsolationLevel.READ_COMMITTED.id())
+                    : wanted.fetched;
             wanted.fetched = partition;
             partitions.add(partition);
             if (!wanted.idle) {

@@ -26,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,9 @@ final class ProduceHandler {
 
     private static final short ZSTD_VERSION = 7;
     private static final short LEADER_HINT_VERSION = 10;
+    /** KIP-890: from this version on, the broker adds the partition to the transaction. */
+    private static final short ENLIST_VERSION = 12;
+
     private static final short TOPIC_ID_VERSION = 13;
 
     private static final FlotillaError RETRY_IN_ORDER = FlotillaError.notApplied(
@@ -241,6 +245,7 @@ final class ProduceHandler {
             ProduceRequest.Builder request = ProduceRequest.newBuilder()
                     .setTopic(topic)
                     .setPartition(result.index())
+                    .setTransactionalId(Objects.requireNonNullElse(body.transactionalId(), ""))
                     .setTimeoutMs(timeoutMs(body));
             ByteBuffer batch;
             KafkaBatchValidator.Valid valid;
@@ -263,7 +268,7 @@ final class ProduceHandler {
                 pipelined = pipeline.add(topic, result.index(), header);
             }
             var origin = new AppendRequest.KafkaOrigin(receivedBytes, valid, () -> !followsRetriableFailure());
-            api.produceKafka(request.build(), batch, origin, caller, arrivedNanos, this);
+            api.produceKafka(request.build(), batch, origin, version < ENLIST_VERSION, caller, arrivedNanos, this);
         }
 
         /** Copies the batch to direct memory, after a gap for the log entry's header, and wraps it as an entry. */

@@ -26,6 +26,7 @@ public final class KafkaErrors {
         }
         return switch (error.code()) {
             case OVERLOADED -> Errors.NOT_ENOUGH_REPLICAS;
+            case TRANSACTION_ABORTABLE -> version >= 11 ? Errors.TRANSACTION_ABORTABLE : Errors.INVALID_TXN_STATE;
             case LEADER_NOT_AVAILABLE -> Errors.NOT_LEADER_OR_FOLLOWER;
             case KAFKA_STORAGE_ERROR -> version >= 4 ? Errors.KAFKA_STORAGE_ERROR : Errors.NOT_LEADER_OR_FOLLOWER;
             default -> same(error);
@@ -55,7 +56,8 @@ public final class KafkaErrors {
     public static Errors ofCoordinator(FlotillaError error) {
         return switch (error.code()) {
             case OVERLOADED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
-            case COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, UNKNOWN_TOPIC_OR_PARTITION -> same(error);
+            case COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, UNKNOWN_TOPIC_OR_PARTITION, CONCURRENT_TRANSACTIONS ->
+                same(error);
             default -> error.code().retriable() ? Errors.COORDINATOR_NOT_AVAILABLE : same(error);
         };
     }

@@ -120,7 +120,7 @@ public final class FetchConverter {
                 batch.producerId(),
                 (short) batch.producerEpoch(),
                 batch.baseSequence(),
-                false,
+                batch.isTransactional(),
                 false,
                 false,
                 batch.leaderEpoch(),

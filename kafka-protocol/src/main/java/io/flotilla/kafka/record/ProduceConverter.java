@@ -6,7 +6,9 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.record.BatchLayout;
+import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchValidator;
+import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.KafkaBatchValidator;
 import io.flotilla.model.record.RecordBatchBuilder;
@@ -168,8 +170,8 @@ public final class ProduceConverter {
         if (!batch.isValid()) {
             throw error(ErrorCode.CORRUPT_MESSAGE, "the batch does not match its CRC");
         }
-        if (batch.isTransactional() || batch.isControlBatch()) {
-            throw error(ErrorCode.INVALID_RECORD, "Flotilla does not support transactional or control batches");
+        if (batch.isControlBatch()) {
+            throw error(ErrorCode.INVALID_RECORD, "clients may not write control batches");
         }
         long offsets = batch.lastOffset() - batch.baseOffset() + 1;
         if (offsets < 1 || batch.countOrNull() != offsets) {
@@ -220,6 +222,9 @@ public final class ProduceConverter {
             throw error(ErrorCode.INVALID_RECORD, records.remaining() + " bytes follow the last of the records");
         }
         ByteBuffer entry = builder.build();
+        if (batch.isTransactional()) {
+            BatchPatch.transactional(BatchView.at(entry, 0), true);
+        }
         // Copies a compressed entry out of the builder's large array, which the memory budget does not count.
         return codec == Codec.NONE
                 ? entry

@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchLayout;
+import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import java.nio.ByteBuffer;
@@ -28,7 +29,8 @@ import org.xerial.snappy.SnappyError;
  *   <li>Large Kafka-encoded batches are sent from the file. Of a trusted slice only their headers are read; any other
  *       is verified first.
  *   <li>Other Kafka-encoded batches are read into a pooled buffer, verified, and sent from there.
- *   <li>If any batch needs conversion, the verified batches go through a {@link FetchConverter}.
+ *   <li>If any batch needs conversion, or was aborted and becomes a filler batch, the verified batches go through a
+ *       {@link FetchConverter}.
  * </ol>
  *
  * <p>Used by one thread at a time. The caller closes it, and the slice.
@@ -125,9 +127,7 @@ public final class SliceReader implements AutoCloseable {
                 return false;
             }
             BatchView batch = BatchView.at(prefix, 0);
-            if (!batch.headerCrcMatches()
-                    || batch.baseOffset() != offset
-                    || !FetchConverter.passesThrough(batch, options.zstdAllowed())) {
+            if (!batch.headerCrcMatches() || batch.baseOffset() != offset || !passesThrough(batch)) {
                 return false;
             }
             offset = batch.nextOffset();
@@ -162,6 +162,11 @@ public final class SliceReader implements AutoCloseable {
         return !needsConversion;
     }
 
+    private boolean passesThrough(BatchView batch) {
+        return FetchConverter.passesThrough(batch, options.zstdAllowed())
+                && !slice.aborted().contains(batch);
+    }
+
     private void loadBuffer() {
         stored = options.factory().inBuffer(slice.length());
         ByteBuffer bytes = stored.buffer();
@@ -182,7 +187,7 @@ public final class SliceReader implements AutoCloseable {
             if (batch.baseOffset() != offset) {
                 throw slice.corrupt(offset, verifiedBytes, "expected a batch at offset " + offset);
             }
-            needsConversion |= !FetchConverter.passesThrough(batch, options.zstdAllowed());
+            needsConversion |= !passesThrough(batch);
             offset = batch.nextOffset();
             verifiedBytes = batch.end();
         }
@@ -258,13 +263,16 @@ public final class SliceReader implements AutoCloseable {
         var converter = new FetchConverter(options.recompress(), options.zstdAllowed(), Math.min(limit, verifiedBytes));
         try {
             for (int position = 0; position < verifiedBytes; ) {
-                BatchView batch = BatchView.at(bytes, position);
+                BatchView entry = BatchView.at(bytes, position);
+                BatchView batch = slice.aborted().contains(entry)
+                        ? BatchView.at(BatchRewrite.filler(entry, entry.lastOffset()), 0)
+                        : entry;
                 if (converter.sizeBytes() + converter.estimate(batch) > (position == 0 ? firstBatchLimit : limit)) {
                     break;
                 }
                 converter.add(batch);
                 hasRecords |= batch.recordCount() > 0;
-                position = batch.end();
+                position = entry.end();
                 nextOffset = batch.nextOffset();
             }
         } catch (CorruptBatchException e) {
@@ -289,7 +297,7 @@ public final class SliceReader implements AutoCloseable {
         return nextOffset;
     }
 
-    /** False if compaction has emptied all the batches that {@link #read} returned. */
+    /** False if all the batches that {@link #read} returned were aborted, or emptied by compaction. */
     public boolean hasRecords() {
         return hasRecords;
     }

@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 9);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 10);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
@@ -52,6 +52,12 @@ public record FeatureRange(int min, int max) {
      * </ul>
      */
     public static final int KAFKA_BATCHES = 9;
+
+    /**
+     * From this level on: __transaction_state is an internal topic, logs hold transactional batches and markers, and
+     * the offsets topic holds pending offsets.
+     */
+    public static final int TRANSACTIONS = 10;
 
     public FeatureRange {
         if (min < 1 || max < min) {

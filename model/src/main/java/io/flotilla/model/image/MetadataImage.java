@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.security.SecurityImage;
 import java.util.List;
 import org.pcollections.TreePMap;
@@ -133,6 +134,12 @@ public record MetadataImage(
                 nextProducerId,
                 requests,
                 security);
+    }
+
+    /** Whether the name is reserved for an internal topic at this image's feature level. */
+    public boolean isInternalTopic(String name) {
+        return name.equals(InternalTopics.CONSUMER_OFFSETS)
+                || (name.equals(InternalTopics.TRANSACTION_STATE) && featureLevel >= FeatureRange.TRANSACTIONS);
     }
 
     public MetadataImage withNextProducerId(long id) {

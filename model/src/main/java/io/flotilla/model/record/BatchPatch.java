@@ -1,5 +1,7 @@
 package io.flotilla.model.record;
 
+import java.nio.ByteBuffer;
+
 /** Rewrites header fields of a batch in place, such as its base offset or producer id, and updates the checksums. */
 public final class BatchPatch {
     private BatchPatch() {}
@@ -62,6 +64,19 @@ public final class BatchPatch {
         LittleEndian.writeLong(buffer, body + BatchLayout.PRODUCER_ID, producerId);
         LittleEndian.writeInt(buffer, body + BatchLayout.PRODUCER_EPOCH, producerEpoch);
         LittleEndian.writeInt(buffer, body + BatchLayout.BASE_SEQUENCE, baseSequence);
+        updateCrc(batch);
+    }
+
+    /** Sets or clears the transactional bit, and recomputes the CRCs, which the caller has checked. */
+    public static void transactional(BatchView batch, boolean transactional) {
+        int bit = transactional ? BatchLayout.TRANSACTIONAL : 0;
+        int attributes = (batch.attributes() & ~BatchLayout.TRANSACTIONAL) | bit;
+        LittleEndian.writeInt(batch.buffer(), batch.bodyPosition() + BatchLayout.ATTRIBUTES, attributes);
+        if (batch.isKafkaEncoded()) {
+            ByteBuffer payload = batch.payload();
+            payload.putShort(KafkaBatch.ATTRIBUTES, (short) (attributes & ~BatchLayout.KAFKA_ENCODING));
+            KafkaBatch.updateCrc(payload);
+        }
         updateCrc(batch);
     }
 

@@ -119,9 +119,9 @@ final class FieldCheck {
             return bad("attributes is 0x" + Integer.toHexString(attributes)
                     + ", producers may not set bits 3 (append time), 5 (control) and 6 (delete horizon)");
         }
-        if (batch.isTransactional()) {
+        if (batch.isTransactional() && !batch.isIdempotent()) {
             return bad("attributes is 0x" + Integer.toHexString(attributes)
-                    + ", bit 4 (transactional) is not supported by this version");
+                    + ", but bit 4 (transactional) needs the producer_id from InitTransactions");
         }
         if (batch.recordCount() != batch.lastOffsetDelta() + 1) {
             return bad("record_count is " + batch.recordCount() + " and last_offset_delta " + batch.lastOffsetDelta()

@@ -85,6 +85,10 @@ public final class KafkaBatch {
         int attributes = batch.getShort(ATTRIBUTES) & ~BatchLayout.APPEND_TIMESTAMPS;
         batch.putShort(ATTRIBUTES, (short) (attributes | (logAppendTime ? BatchLayout.APPEND_TIMESTAMPS : 0)));
         batch.putLong(MAX_TIMESTAMP_MS, timestampMs);
+        updateCrc(batch);
+    }
+
+    static void updateCrc(ByteBuffer batch) {
         batch.putInt(CRC, Crc32c.of(batch, ATTRIBUTES, batch.limit()));
     }
 

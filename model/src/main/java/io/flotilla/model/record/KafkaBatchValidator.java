@@ -41,7 +41,7 @@ public final class KafkaBatchValidator implements AutoCloseable {
 
     /**
      * Validates the bytes between the position and the limit of a writable buffer. If the batch is valid, this corrects
-     * its max timestamp in place and clears every attribute except the codec.
+     * its max timestamp in place and clears every attribute except the codec and the transactional bit.
      */
     public Result validate(ByteBuffer bytes) {
         ByteBuffer batch = bytes.slice();
@@ -64,9 +64,10 @@ public final class KafkaBatchValidator implements AutoCloseable {
             return Rejected.IRREGULAR;
         }
         Valid valid = scan.summary();
-        if (batch.getShort(KafkaBatch.ATTRIBUTES) != codec.id()
+        int attributes = codec.id() | (batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.TRANSACTIONAL);
+        if (batch.getShort(KafkaBatch.ATTRIBUTES) != attributes
                 || batch.getLong(KafkaBatch.MAX_TIMESTAMP_MS) != valid.maxTimestampMs()) {
-            batch.putShort(KafkaBatch.ATTRIBUTES, (short) codec.id());
+            batch.putShort(KafkaBatch.ATTRIBUTES, (short) attributes);
             KafkaBatch.setMaxTimestamp(batch, valid.maxTimestampMs(), false);
         }
         return valid;
@@ -82,7 +83,7 @@ public final class KafkaBatchValidator implements AutoCloseable {
         int count = batch.getInt(KafkaBatch.RECORD_COUNT);
         return count > 0
                 && batch.getInt(KafkaBatch.LAST_OFFSET_DELTA) == count - 1
-                && (batch.getShort(KafkaBatch.ATTRIBUTES) & (BatchLayout.TRANSACTIONAL | BatchLayout.CONTROL)) == 0
+                && (batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.CONTROL) == 0
                 && hasRegularProducer(batch)
                 && KafkaBatch.crcMatches(batch);
     }
@@ -90,7 +91,8 @@ public final class KafkaBatchValidator implements AutoCloseable {
     /** Without a producer id, any epoch and sequence pass: some clients leave them at 0, and consumers ignore them. */
     private static boolean hasRegularProducer(ByteBuffer batch) {
         long id = batch.getLong(KafkaBatch.PRODUCER_ID);
-        return id == BatchLayout.NO_PRODUCER_ID
+        boolean transactional = (batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.TRANSACTIONAL) != 0;
+        return (id == BatchLayout.NO_PRODUCER_ID && !transactional)
                 || (id >= 0
                         && batch.getShort(KafkaBatch.PRODUCER_EPOCH) >= 0
                         && batch.getInt(KafkaBatch.BASE_SEQUENCE) >= 0);

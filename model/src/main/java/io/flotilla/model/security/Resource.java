@@ -23,6 +23,10 @@ public record Resource(Type type, String name) {
         return new Resource(Type.TOPIC, name);
     }
 
+    public static Resource transactionalId(String id) {
+        return new Resource(Type.TRANSACTIONAL_ID, id);
+    }
+
     public static Resource group(String name) {
         return new Resource(Type.GROUP, name);
     }

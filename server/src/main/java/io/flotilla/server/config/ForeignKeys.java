@@ -52,10 +52,10 @@ final class ForeignKeys {
             inter.broker.protocol.version offsets.topic.compression.codec offsets.topic.segment.bytes""",
             "node ids are never generated",
             "broker.id.generation.enable reserved.broker.max.id",
-            "Flotilla has no transactions or share groups",
+            "__transaction_state has fixed configs",
+            "transaction.state.log.min.isr transaction.state.log.segment.bytes",
+            "Flotilla has no share groups",
             """
-            transaction.max.timeout.ms transaction.state.log.min.isr transaction.state.log.num.partitions
-            transaction.state.log.replication.factor transaction.state.log.segment.bytes transactional.id.expiration.ms
             share.coordinator.state.topic.min.isr share.coordinator.state.topic.num.partitions
             share.coordinator.state.topic.replication.factor""",
             "both of Kafka's consumer protocols are always available",

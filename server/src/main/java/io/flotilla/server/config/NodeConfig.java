@@ -41,6 +41,7 @@ public record NodeConfig(
         TopicDefaults topicDefaults,
         Balancing balancing,
         Groups groups,
+        Transactions transactions,
         List<Setting> settings,
         List<String> remarks) {
     /** The name of the Raft listener, which a controller that joins an existing quorum must configure. */
@@ -215,6 +216,7 @@ public record NodeConfig(
                         properties.number(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS),
                         properties.number(ServerKey.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)),
                 Groups.of(properties),
+                Transactions.of(properties),
                 settings(properties),
                 remarks(properties, roles));
     }

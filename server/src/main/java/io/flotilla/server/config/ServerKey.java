@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.Durability;
@@ -508,6 +509,32 @@ public enum ServerKey {
             "0",
             ValueCheck.between(0, 1L << 50),
             "heap for the committed offsets of all groups on this broker; 0 means 1/16 of the heap"),
+    TRANSACTION_STATE_LOG_NUM_PARTITIONS(
+            "transaction.state.log.num.partitions",
+            "50",
+            ValueCheck.between(1, TransactionalProducerIds.PARTITIONS_MAX),
+            "partition count of __transaction_state, which spreads transactional ids over coordinators; fixed once "
+                    + "the topic exists"),
+    TRANSACTION_STATE_LOG_REPLICATION_FACTOR(
+            "transaction.state.log.replication.factor",
+            "0",
+            ValueCheck.between(0, Short.MAX_VALUE),
+            "initial replication factor of __transaction_state; 0 means min(3, brokers), and grows as brokers join"),
+    TRANSACTION_MAX_TIMEOUT_MS(
+            "transaction.max.timeout.ms",
+            "3600000",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "largest transaction.timeout.ms that a producer may use"),
+    TRANSACTIONAL_ID_EXPIRATION_MS(
+            "transactional.id.expiration.ms",
+            "604800000",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "idle time after which the coordinator forgets a transactional id"),
+    TRANSACTION_COORDINATOR_MAX_BYTES(
+            "transaction.coordinator.max.bytes",
+            "0",
+            ValueCheck.between(0, 1L << 50),
+            "heap for the transactional ids that this broker coordinates; 0 means 1/32 of the heap"),
     CONTROLLED_SHUTDOWN_ENABLE(
             "controlled.shutdown.enable",
             "true",

@@ -29,7 +29,8 @@ final class PurityRules {
             "io.flotilla.quorum.placement",
             "io.flotilla.quorum.liveness",
             "io.flotilla.broker.isr",
-            "io.flotilla.broker.group");
+            "io.flotilla.broker.group",
+            "io.flotilla.broker.transaction");
 
     private static final Set<String> JAVA_BASE = Set.of(
             "java.lang",
@@ -126,9 +127,13 @@ final class PurityRules {
                 || mayMatch(origin.getPackageName(), packageName);
     }
 
-    /** Controller commands, groups and the wire mapping produce generated protobuf records. */
+    /** Controller commands, coordinators and the wire mapping produce generated protobuf records. */
     private static boolean mayPersist(String origin, String target) {
-        return Stream.of("io.flotilla.quorum.command", "io.flotilla.broker.group", "io.flotilla.model.wire")
+        return Stream.of(
+                                "io.flotilla.quorum.command",
+                                "io.flotilla.broker.group",
+                                "io.flotilla.broker.transaction",
+                                "io.flotilla.model.wire")
                         .anyMatch(root -> isUnder(root, origin))
                 && (target.startsWith("io.flotilla.proto.") || target.startsWith("com.google.protobuf"));
     }

@@ -52,7 +52,7 @@ public record DataPath(
         if (error.get().code() != ErrorCode.UNKNOWN_TOPIC_ID) {
             throw error.get().exception();
         }
-        return new FunctionCallback<>(
+        return ResultCallback.of(
                 partition -> authorizer
                         .checkTopic(caller, operation, topic.name(), topic.id())
                         .ifPresentOrElse(reply::onFailure, () -> reply.onResult(partition)),

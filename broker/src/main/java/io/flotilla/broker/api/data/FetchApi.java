@@ -14,6 +14,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.IsolationLevel;
 
 /**
  * Validates fetch requests and submits them to their partitions. One instance per stream or connection, called by one
@@ -74,7 +75,7 @@ public final class FetchApi {
                             caller,
                             READ,
                             topic,
-                            new FunctionCallback<>(
+                            ResultCallback.of(
                                     partition -> callback.onSubmitted(partition.fetch(params, reply)),
                                     callback::onFailure)));
         } catch (FlotillaException e) {
@@ -88,8 +89,9 @@ public final class FetchApi {
      */
     public void poll(PollParams poll, CallContext caller, long nowNanos, PartitionWatch watch, PollCallback callback) {
         int maxBytes = Math.min(poll.maxBytes(), settings.fetchBytesMax());
-        var params = new FetchParams(poll.leaderEpoch(), poll.offset(), maxBytes, 1, nowNanos, Integer.MAX_VALUE);
-        ResultCallback<Partition> found = new FunctionCallback<>(
+        var params = new FetchParams(
+                poll.leaderEpoch(), poll.offset(), maxBytes, 1, nowNanos, Integer.MAX_VALUE, poll.readCommitted());
+        ResultCallback<Partition> found = ResultCallback.of(
                 partition -> {
                     watch.start(partition.publisher());
                     poll(partition, params, poll.onLoop(), callback);
@@ -110,7 +112,7 @@ public final class FetchApi {
         CommittedLog log = onLoop ? null : partition.publisher().current();
         if (log == null || !log.covers(params) || !isLatestEpoch(partition, log)) {
             partition.fetch(params, callback);
-        } else if (params.offset() < log.highWatermark()) {
+        } else if (params.offset() < log.readableEnd(params.readCommitted())) {
             callback.onReadable(log, params);
         } else {
             callback.onResult(log.skip(params));
@@ -129,7 +131,7 @@ public final class FetchApi {
 
     /** A long poll must not return records that were written after its ACL was revoked. */
     private ResultCallback<FetchResult> reauthorizing(CallContext caller, TopicReference topic, Callback callback) {
-        return new FunctionCallback<>(
+        return ResultCallback.of(
                 result -> path.authorizer()
                         .checkTopic(caller, READ, topic.name(), topic.id())
                         .ifPresentOrElse(
@@ -155,7 +157,8 @@ public final class FetchApi {
                 Math.min(maxBytes, orDefault(request.getMinBytes(), 1)),
                 nowNanos + Math.min(request.getMaxWaitMs(), WAIT_MS_MAX) * NANOS_PER_MS,
                 // If the caller converts Kafka batches to protobuf, their size changes, so it enforces the limit.
-                request.getAcceptKafkaEncoding() ? batchBytesMax(request) : Integer.MAX_VALUE);
+                request.getAcceptKafkaEncoding() ? batchBytesMax(request) : Integer.MAX_VALUE,
+                isReadCommitted(request.getIsolationLevel()));
     }
 
     /** The size limit for the batches in the response. A single batch may exceed it. */
@@ -168,6 +171,10 @@ public final class FetchApi {
     /** The largest batch that the sender of a request accepts. */
     public static int batchBytesMax(FetchRequest request) {
         return Math.max(1, orDefault(request.getMaxMessageBytes(), MESSAGE_BYTES_DEFAULT) - FIELDS_BYTES_MAX);
+    }
+
+    static boolean isReadCommitted(IsolationLevel level) {
+        return level != IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED;
     }
 
     private static int orDefault(int value, int whenZero) {

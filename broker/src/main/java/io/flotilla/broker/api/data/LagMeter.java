@@ -8,6 +8,7 @@ import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.broker.partition.request.OffsetSearchParams;
 import io.flotilla.broker.partition.request.OffsetSpec;
+import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
@@ -93,7 +94,7 @@ public final class LagMeter {
             partition.findOffset(
                     new OffsetSearchParams(
                             Partition.ANY_EPOCH, spec, 0, path.clock().nanos() + WAIT_NANOS),
-                    new FunctionCallback<>(search -> found.accept(search.run().offset()), this::fail));
+                    ResultCallback.of(search -> found.accept(search.run().offset()), this::fail));
         }
 
         /**
@@ -104,7 +105,7 @@ public final class LagMeter {
         private void fetchBatch(long from, long end, boolean mayBeGone) {
             FetchParams first = new FetchParams(
                     Partition.ANY_EPOCH, from, 1, 1, path.clock().nanos(), Integer.MAX_VALUE);
-            partition.fetch(first, new FunctionCallback<>(response -> read(response, end), error -> {
+            partition.fetch(first, ResultCallback.of(response -> read(response, end), error -> {
                 if (mayBeGone && error.code() == ErrorCode.OFFSET_OUT_OF_RANGE) {
                     find(OffsetSpec.EARLIEST, start -> fetchBatch(start, end, false));
                 } else {

@@ -7,7 +7,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.LeaderHint;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -50,7 +49,7 @@ public final class MetadataPartitionResolver implements PartitionResolver {
     @Override
     public Partition findToWrite(TopicReference reference, int partition) {
         TopicImage topic = topic(image.get(), reference);
-        if (InternalTopics.contains(topic.name())) {
+        if (image.get().isInternalTopic(topic.name())) {
             throw refused(
                     ErrorCode.INVALID_TOPIC_EXCEPTION,
                     "topic " + topic.name() + " is internal; only brokers can write to it");

@@ -14,6 +14,7 @@ import io.flotilla.broker.partition.request.OffsetSearch;
 import io.flotilla.broker.partition.request.OffsetSearchParams;
 import io.flotilla.broker.partition.request.OffsetSearchResult;
 import io.flotilla.broker.partition.request.OffsetSpec;
+import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
@@ -94,14 +95,15 @@ public final class OffsetsApi {
     private void find(
             PartitionLookup lookup, ListOffsetsQuery query, CallContext caller, Consumer<ListOffsetsResult> result) {
         long deadlineNanos = caller.deadlineNanos();
-        FunctionCallback<OffsetSearch> reply =
-                new FunctionCallback<>(search -> search(search, result), error -> result.accept(notFound(error)));
+        ResultCallback<OffsetSearch> reply =
+                ResultCallback.of(search -> search(search, result), error -> result.accept(notFound(error)));
         try {
             OffsetSearchParams params = new OffsetSearchParams(
                     query.hasLeaderEpoch() ? query.getLeaderEpoch() : Partition.ANY_EPOCH,
                     spec(query),
                     query.getTimestampMs(),
-                    deadlineNanos);
+                    deadlineNanos,
+                    FetchApi.isReadCommitted(query.getIsolationLevel()));
             TopicReference topic = TopicReference.of(query.getTopic());
             lookup.find(
                     topic,
@@ -111,8 +113,7 @@ public final class OffsetsApi {
                             caller,
                             DESCRIBE,
                             topic,
-                            new FunctionCallback<>(
-                                    partition -> partition.findOffset(params, reply), reply::onFailure)));
+                            ResultCallback.of(partition -> partition.findOffset(params, reply), reply::onFailure)));
         } catch (FlotillaException e) {
             reply.onFailure(e.error());
         }
@@ -167,7 +168,7 @@ public final class OffsetsApi {
             CallContext caller,
             Consumer<EpochResult> result) {
         long deadlineNanos = caller.deadlineNanos();
-        FunctionCallback<EpochEndResult> reply = new FunctionCallback<>(
+        ResultCallback<EpochEndResult> reply = ResultCallback.of(
                 response -> result.accept(epochResult(response.end(), withLogStart)),
                 error -> result.accept(EpochResult.newBuilder()
                         .setEpoch(-1)
@@ -188,8 +189,7 @@ public final class OffsetsApi {
                             caller,
                             DESCRIBE,
                             topic,
-                            new FunctionCallback<>(
-                                    partition -> partition.findEpochEnd(params, reply), reply::onFailure)));
+                            ResultCallback.of(partition -> partition.findEpochEnd(params, reply), reply::onFailure)));
         } catch (FlotillaException e) {
             reply.onFailure(e.error());
         }

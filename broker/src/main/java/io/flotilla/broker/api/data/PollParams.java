@@ -9,6 +9,13 @@ import io.flotilla.broker.api.TopicReference;
  * @param offset the fetch offset, at least 0
  * @param maxBytes size limit of the result; the first batch is returned even if it is larger
  * @param onLoop whether to run the fetch on the partition's loop, which alone detects an isolated leader (R13)
+ * @param readCommitted see {@link io.flotilla.broker.partition.request.FetchParams}
  */
 public record PollParams(
-        TopicReference topic, int partition, int leaderEpoch, long offset, int maxBytes, boolean onLoop) {}
+        TopicReference topic,
+        int partition,
+        int leaderEpoch,
+        long offset,
+        int maxBytes,
+        boolean onLoop,
+        boolean readCommitted) {}

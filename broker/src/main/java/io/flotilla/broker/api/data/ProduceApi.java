@@ -7,8 +7,10 @@ import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
+import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.transaction.TransactionErrors;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -17,6 +19,7 @@ import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.SparseSequence;
+import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.InitProducerResponse;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.SparseSequences;
@@ -57,17 +60,20 @@ public final class ProduceApi {
      */
     public void produce(
             ProduceRequest request, ByteBuffer batches, CallContext caller, long nowNanos, AppendCallback callback) {
-        produceKafka(request, batches, null, caller, nowNanos, callback);
+        produceKafka(request, batches, null, false, caller, nowNanos, callback);
     }
 
     /**
      * As {@link #produce}, for a batch of a Kafka client. The caller may pass a Kafka-encoded entry only from feature
      * level {@code KAFKA_BATCHES} on.
+     *
+     * @param verifyOnly see {@link AppendRequest.Transactional}
      */
     public void produceKafka(
             ProduceRequest request,
             ByteBuffer batches,
             AppendRequest.@Nullable KafkaOrigin kafka,
+            boolean verifyOnly,
             CallContext caller,
             long nowNanos,
             AppendCallback callback) {
@@ -78,7 +84,11 @@ public final class ProduceApi {
             int epoch = request.hasLeaderEpoch() ? request.getLeaderEpoch() : Partition.ANY_EPOCH;
             ByteBuffer canonical = CanonicalBatches.of(batches);
             AppendRequest.Sparse sparse = request.hasSparse() ? sparse(request.getSparse(), acks, canonical) : null;
-            AppendRequest append = new AppendRequest(context, epoch, acks, canonical, sparse, kafka);
+            var transaction = isTransactional(request, canonical, caller)
+                    ? new AppendRequest.Transactional(request.getTransactionalId(), verifyOnly)
+                    : null;
+            AppendRequest append = new AppendRequest(
+                    context, epoch, transaction == null ? acks : Acks.ALL, canonical, sparse, kafka, transaction);
             checkProducerIds(append);
             lookup.findToWrite(
                     topic,
@@ -88,7 +98,7 @@ public final class ProduceApi {
                             caller,
                             WRITE,
                             topic,
-                            new FunctionCallback<>(
+                            ResultCallback.of(
                                     partition -> partition.append(append, callback),
                                     error -> reject(callback, error))));
         } catch (FlotillaException e) {
@@ -124,6 +134,40 @@ public final class ProduceApi {
                         .exception();
             }
         }
+    }
+
+    /** Whether the batches are transactional. Throws if they are, and may not be appended. */
+    private boolean isTransactional(ProduceRequest request, ByteBuffer batches, CallContext caller) {
+        BatchView first = null;
+        for (BatchView batch : BatchRegion.of(batches)) {
+            first = first == null ? batch : first;
+            if ((first.isTransactional() || batch.isTransactional())
+                    && (first.isTransactional() != batch.isTransactional()
+                            || first.producerId() != batch.producerId()
+                            || first.producerEpoch() != batch.producerEpoch())) {
+                throw error(
+                        ErrorCode.INVALID_RECORD, "transactional batches must all have the same producer id and epoch");
+            }
+        }
+        if (first == null || !first.isTransactional()) {
+            return false;
+        }
+        TransactionErrors.checkFeatureLevel(partitions.image().featureLevel()).ifPresent(error -> {
+            throw error.exception();
+        });
+        if (request.getTransactionalId().isEmpty()) {
+            throw error(
+                    ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "transactional batches need a transactional id");
+        }
+        path.authorizer().require(caller, WRITE, Resource.transactionalId(request.getTransactionalId()));
+        if (request.hasSparse() || request.getAcks() == io.flotilla.proto.v1.Acks.ACKS_NONE) {
+            throw error(ErrorCode.INVALID_REQUEST, "transactional batches cannot use sparse sequences or ACKS_NONE");
+        }
+        return true;
+    }
+
+    private static FlotillaException error(ErrorCode code, String message) {
+        return FlotillaError.notApplied(code, message).exception();
     }
 
     private AppendRequest.Sparse sparse(SparseSequences options, Acks acks, ByteBuffer batches) {

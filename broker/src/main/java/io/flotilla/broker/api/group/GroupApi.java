@@ -22,10 +22,15 @@ import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.broker.partition.context.BrokerEndpoints;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.transaction.Enlistment;
+import io.flotilla.broker.transaction.Participants;
+import io.flotilla.broker.transaction.TransactionErrors;
+import io.flotilla.broker.transaction.TransactionSerde;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
@@ -43,6 +48,7 @@ import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListGroupsResponse;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.ResetOffsetsResponse;
+import io.flotilla.proto.v1.TransactionalProducer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +60,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Consumer group requests of every protocol, each authorized and audited in one place. Membership, offset commits and
@@ -124,21 +131,49 @@ public final class GroupApi {
     }
 
     public CompletionStage<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
-        return commit(GroupMessages.commit(request), caller)
+        TransactionalProducer producer = request.getTransaction();
+        Enlistment transaction = request.hasTransaction()
+                ? new Enlistment(
+                        producer.getTransactionalId(),
+                        TransactionSerde.producer(producer),
+                        Participants.ofGroup(request.getGroup()),
+                        false)
+                : null;
+        return commit(GroupMessages.commit(request), transaction, caller)
                 .thenApply(all -> CommitOffsetsResponse.newBuilder()
                         .addAllResults(all.stream().map(GroupMessages::result).toList())
                         .build());
     }
 
-    /** Needs READ on the group, and on each offset's topic. */
-    public CompletableFuture<List<OffsetResult>> commit(OffsetCommit commit, CallContext caller) {
+    /**
+     * Needs READ on the group, and on each offset's topic.
+     *
+     * @param transaction null for a plain commit; otherwise needs WRITE on the transactional id
+     */
+    public CompletableFuture<List<OffsetResult>> commit(
+            OffsetCommit commit, @Nullable Enlistment transaction, CallContext caller) {
+        Optional<FlotillaError> invalid = transaction == null
+                ? Optional.empty()
+                : authorizer
+                        .acls()
+                        .check(caller, AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()))
+                        .or(() -> TransactionErrors.checkFeatureLevel(offsetsPartitions.featureLevel()))
+                        .or(() -> GroupRequestValidation.group(commit.group(), commit.kafka()));
+        if (invalid.isPresent()) {
+            return CompletableFuture.failedFuture(invalid.get().exception());
+        }
         return authorizer.ifAllowed(caller, READ, commit.group(), () -> {
             var offsets =
                     new AuthorizedItems<>(commit.offsets(), offset -> authorizer.check(caller, READ, offset.topic()));
             return offsets.run(
                             List.<OffsetResult>of(),
-                            allowed -> CallbackFuture.<List<OffsetResult>>of(
-                                    reply -> coordinator.commit(commit.withOffsets(allowed), reply)))
+                            allowed -> CallbackFuture.<List<OffsetResult>>of(reply -> {
+                                if (transaction == null) {
+                                    coordinator.commit(commit.withOffsets(allowed), reply);
+                                } else {
+                                    coordinator.commit(commit.withOffsets(allowed), transaction, reply);
+                                }
+                            }))
                     .thenApply(results -> offsets.merge(
                             results,
                             (offset, error) ->
@@ -175,14 +210,16 @@ public final class GroupApi {
      * topics that the caller may not describe.
      *
      * @param wanted absent means all
+     * @param requireStable see {@link io.flotilla.broker.group.GroupCore#storedOffsets}
      */
     public CompletableFuture<List<FetchedOffset>> fetchStoredOffsets(
-            String group, Optional<List<NamedPartitions>> wanted, CallContext caller) {
+            String group, Optional<List<NamedPartitions>> wanted, boolean requireStable, CallContext caller) {
         return fetch(
                 group,
                 DESCRIBE,
                 caller,
-                reply -> coordinator.submit(group, (core, now) -> core.storedOffsets(group, wanted), reply));
+                reply -> coordinator.submit(
+                        group, (core, now) -> core.storedOffsets(group, wanted, requireStable), reply));
     }
 
     private CompletableFuture<List<FetchedOffset>> fetch(

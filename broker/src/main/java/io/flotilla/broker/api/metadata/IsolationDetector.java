@@ -3,7 +3,6 @@ package io.flotilla.broker.api.metadata;
 import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.isr.Isolation;
 import io.flotilla.broker.isr.LastContactTimes;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
@@ -42,16 +41,16 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
                 isFailoverWindow());
     }
 
-    /** {@link #isIsolatedLeader} for the group's __consumer_offsets partition; false outside the failover window. */
-    public boolean isIsolatedCoordinator(MetadataImage image, String group) {
+    /** {@link #isIsolatedLeader} for the key's partition of an internal topic; false outside the failover window. */
+    public boolean isIsolatedCoordinator(MetadataImage image, String internalTopic, String key) {
         return isFailoverWindow()
                 && image.topics()
-                        .named(InternalTopics.CONSUMER_OFFSETS)
-                        .filter(offsets -> isIsolatedLeader(
+                        .named(internalTopic)
+                        .filter(topic -> isIsolatedLeader(
                                 image,
-                                offsets.name(),
+                                topic.name(),
                                 InternalTopic.partitionOf(
-                                        group, offsets.partitions().size())))
+                                        key, topic.partitions().size())))
                         .isPresent();
     }
 

@@ -21,9 +21,15 @@ import io.flotilla.broker.group.request.MemberStreamId;
 import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.group.request.TransactionRef;
 import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.partition.request.TransactionClient;
+import io.flotilla.broker.transaction.Enlistment;
+import io.flotilla.broker.transaction.OpenWrites;
+import io.flotilla.broker.transaction.Participants;
+import io.flotilla.broker.transaction.ProducerIdAndEpoch;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
@@ -38,19 +44,28 @@ import java.util.function.BiFunction;
  * may call it; callbacks and streams are called on the runtime's loop, or on the caller's thread if its queue is full.
  */
 public final class GroupCoordinatorService implements MetadataListener {
-    public static final InternalTopic OFFSETS_TOPIC = new InternalTopic(InternalTopics.CONSUMER_OFFSETS, "group");
+    public static final InternalTopic OFFSETS_TOPIC = new InternalTopic(InternalTopics.CONSUMER_OFFSETS, "group", 0);
+
+    private static final long RETRY_AFTER_MS = 50;
 
     private final CoordinatorRuntime<GroupStateMachine> runtime;
+    private final TransactionClient transactions;
 
     /** Shared by the shards, because updating it for a new image compares all topics. Loop thread only. */
     private GroupTopics topics = GroupTopics.NONE;
 
     /** @param assignors one or more with different names; the first is the default */
     public GroupCoordinatorService(
-            CoordinatorRuntime.Ports ports, GroupSettings settings, List<Assignor> assignors, GroupQuota quota) {
+            CoordinatorRuntime.Ports ports,
+            GroupSettings settings,
+            List<Assignor> assignors,
+            GroupQuota quota,
+            TransactionClient transactions) {
+        this.transactions = transactions;
         this.runtime = new CoordinatorRuntime<>(
                 ports,
-                () -> new GroupStateMachine(new GroupCore(settings, assignors, quota), ports.clock(), this::topicsOf),
+                () -> new GroupStateMachine(
+                        new GroupCore(settings, assignors, quota), ports.clock(), this::topicsOf, this::resolve),
                 TopicChanges::affectGroups);
     }
 
@@ -95,6 +110,52 @@ public final class GroupCoordinatorService implements MetadataListener {
     /** Commits offsets, with one result for each. */
     public void commit(OffsetCommit commit, ResultCallback<List<OffsetResult>> callback) {
         submit(commit.group(), (core, now) -> core.commit(commit, now), callback);
+    }
+
+    /** Adds the group to a transaction, and commits offsets that take effect when the transaction does. */
+    public void commit(OffsetCommit commit, Enlistment enlistment, ResultCallback<List<OffsetResult>> callback) {
+        ProducerIdAndEpoch producer = enlistment.producer();
+        transactions.enlist(
+                enlistment,
+                ResultCallback.of(
+                        number -> submit(
+                                commit.group(),
+                                (core, now) -> core.commit(
+                                        commit, new TransactionRef(producer.id(), producer.epoch(), number), now),
+                                callback),
+                        error -> callback.onFailure(notEnlisted(error))));
+    }
+
+    /** Hides which coordinator is unavailable, or the client would look for another group coordinator. */
+    private static FlotillaError notEnlisted(FlotillaError cause) {
+        return cause.code().mayPass()
+                ? FlotillaError.notApplied(
+                                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+                                "the group could not join the transaction: " + cause.message())
+                        .withRetryAfterMs(RETRY_AFTER_MS)
+                : cause;
+    }
+
+    /**
+     * Discards pending offsets whose transaction the coordinator does not know. A failure is retried by the next scan.
+     */
+    private void resolve(String group, TransactionRef transaction) {
+        var writes = new OpenWrites(
+                new ProducerIdAndEpoch(transaction.producerId(), transaction.producerEpoch()),
+                transaction.number(),
+                Participants.ofGroup(group));
+        transactions.resolve(
+                writes,
+                ResultCallback.of(
+                        abort -> {
+                            if (abort) {
+                                submit(
+                                        group,
+                                        (core, now) -> core.endTransaction(group, transaction, false),
+                                        ResultCallback.of(done -> {}, error -> {}));
+                            }
+                        },
+                        error -> {}));
     }
 
     /** @param partitions empty means all */

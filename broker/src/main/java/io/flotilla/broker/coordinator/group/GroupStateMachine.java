@@ -8,12 +8,16 @@ import io.flotilla.broker.group.GroupCore;
 import io.flotilla.broker.group.GroupTopics;
 import io.flotilla.broker.group.request.ListedGroup;
 import io.flotilla.broker.group.request.MemberStreamId;
+import io.flotilla.broker.group.request.TransactionRef;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.time.Clock;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -30,11 +34,26 @@ final class GroupStateMachine implements CoordinatorStateMachine {
     final MemberStreams streams = new MemberStreams();
     final ParkedRequests parked = new ParkedRequests();
 
+    private static final long RESOLVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final GroupCore core;
     private final Clock clock;
     private final Function<MetadataImage, GroupTopics> topics;
 
-    GroupStateMachine(GroupCore core, Clock clock, Function<MetadataImage, GroupTopics> topics) {
+    private final BiConsumer<String, TransactionRef> resolver;
+    /** The transactions that were open at the last scan, by group. */
+    private Map<String, Set<TransactionRef>> openAtLastScan = Map.of();
+
+    private long nextScanNanos;
+
+    /** @param resolver asks the coordinator about a transaction whose offsets have been pending for a whole interval */
+    GroupStateMachine(
+            GroupCore core,
+            Clock clock,
+            Function<MetadataImage, GroupTopics> topics,
+            BiConsumer<String, TransactionRef> resolver) {
+        this.resolver = resolver;
+        this.nextScanNanos = clock.nanos();
         this.core = core;
         this.clock = clock;
         this.topics = topics;
@@ -71,11 +90,19 @@ final class GroupStateMachine implements CoordinatorStateMachine {
 
     @Override
     public long nextDeadlineNanos() {
-        return core.nextDeadlineNanos();
+        return Math.min(core.nextDeadlineNanos(), core.hasOpenTransactions() ? nextScanNanos : Long.MAX_VALUE);
     }
 
     @Override
     public CoordinatorResult<?> tick() {
+        if (core.hasOpenTransactions() && clock.nanos() - nextScanNanos >= 0) {
+            Map<String, Set<TransactionRef>> open = core.openTransactions();
+            open.forEach((group, transactions) -> transactions.stream()
+                    .filter(openAtLastScan.getOrDefault(group, Set.of())::contains)
+                    .forEach(transaction -> resolver.accept(group, transaction)));
+            openAtLastScan = open;
+            nextScanNanos = clock.nanos() + RESOLVE_INTERVAL_NANOS;
+        }
         return toResult(core.tick(now()), "expired");
     }
 

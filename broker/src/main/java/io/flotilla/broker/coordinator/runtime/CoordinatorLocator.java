@@ -51,6 +51,11 @@ public final class CoordinatorLocator {
         });
     }
 
+    /** Empty if the topic has no such partition. */
+    public Optional<Location> locatePartition(int number) {
+        return topic().flatMap(found -> found.partition(number)).map(state -> new Location(number, state));
+    }
+
     /** The error for a key that this broker does not coordinate. It names the coordinator if there is one. */
     public FlotillaError notCoordinator(String key) {
         String subject = topic.keyType() + " '" + key + "'";
@@ -60,6 +65,11 @@ public final class CoordinatorLocator {
                                 ErrorCode.COORDINATOR_NOT_AVAILABLE,
                                 subject + " has no coordinator yet: call FindCoordinators first")
                         .withRetryAfterMs(RETRY_AFTER_MS));
+    }
+
+    /** The error for all keys of a partition that this broker does not lead. */
+    public FlotillaError notCoordinatorOf(int partition) {
+        return notCoordinatorOf(partition, image.get());
     }
 
     /** The error for all keys of a partition that this broker does not lead in the given image. */

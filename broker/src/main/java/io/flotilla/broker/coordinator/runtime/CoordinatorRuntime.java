@@ -143,6 +143,16 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
                                 request, () -> onRejected.accept(ports.locator().notCoordinator(key))));
     }
 
+    /** Like {@link #withShard}, by the number of the internal topic's partition. */
+    public void withPartition(
+            int partition, Consumer<CoordinatorShard<S>> request, Consumer<FlotillaError> onRejected) {
+        offer(
+                onRejected,
+                () -> Optional.ofNullable(shards.get(partition))
+                        .ifPresentOrElse(
+                                request, () -> onRejected.accept(ports.locator().notCoordinatorOf(partition))));
+    }
+
     /** Like {@link #withShard}, for an internal event: ignores the queue limit; dropped without a local shard. */
     public void notifyShard(String key, Consumer<CoordinatorShard<S>> event) {
         ports.loop().execute(() -> find(key).ifPresent(event));

@@ -12,8 +12,9 @@ import java.util.TreeMap;
  * The topic in which one kind of coordinator stores its state.
  *
  * @param keyType the kind of coordinator key, such as "group"; used in log and error messages
+ * @param featureLevel below this level, a topic of this name belongs to a user
  */
-public record InternalTopic(String name, String keyType) {
+public record InternalTopic(String name, String keyType, int featureLevel) {
     /** The maximum batch size. The records of one operation should fit in one batch. */
     static final int BATCH_BYTES_MAX = 16 << 20;
 
@@ -37,7 +38,9 @@ public record InternalTopic(String name, String keyType) {
 
     /** Empty until the first coordinator lookup creates the topic. */
     public Optional<TopicImage> in(MetadataImage image) {
-        return image.topics().named(name);
+        return image.featureLevel() < featureLevel
+                ? Optional.empty()
+                : image.topics().named(name);
     }
 
     /** The identity with which the broker creates and writes the topic. */

@@ -18,4 +18,15 @@ public record FetchedOffset(
         long offset,
         OptionalInt leaderEpoch,
         String metadata,
-        long commitTimeMs) {}
+        long commitTimeMs) {
+    private static final long UNSTABLE = Long.MIN_VALUE;
+
+    /** Stands for the offset of a partition for which an open transaction has committed another one (KIP-447). */
+    public static FetchedOffset unstable(String topic, TopicId id, int partition) {
+        return new FetchedOffset(topic, id, partition, -1, OptionalInt.empty(), "", UNSTABLE);
+    }
+
+    public boolean isUnstable() {
+        return commitTimeMs == UNSTABLE;
+    }
+}

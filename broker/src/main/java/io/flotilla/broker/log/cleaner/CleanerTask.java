@@ -6,11 +6,13 @@ import io.flotilla.broker.log.CompactionState;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.ProducerStateLoader;
 import io.flotilla.broker.log.directory.DirectorySpace;
+import io.flotilla.broker.log.segment.AbortedTransactions;
 import io.flotilla.broker.log.segment.BatchCursor;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.DecompressionLimit;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.log.segment.LogSegment;
+import io.flotilla.broker.log.segment.LogTruncatedException;
 import io.flotilla.broker.log.segment.SegmentScan;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.record.BatchView;
@@ -39,6 +41,9 @@ final class CleanerTask {
     private final DirectorySpace space;
     private final long nowMs;
     private final long expiryMs;
+
+    /** Of the segment that is being scanned. */
+    private AbortedTransactions aborted = AbortedTransactions.NONE;
 
     private long bytesBefore;
     private long bytesAfter;
@@ -110,6 +115,8 @@ final class CleanerTask {
             return held.isEmpty() ? CleanerStats.aborted(CleanerStats.Outcome.LOG_CHANGED) : clean(held);
         } catch (CorruptLogException e) {
             return CleanerStats.aborted(abortAsCorrupt(e.corruption()));
+        } catch (LogTruncatedException e) {
+            return CleanerStats.aborted(CleanerStats.Outcome.LOG_CHANGED);
         } finally {
             held.forEach(LogSegment::release);
         }
@@ -129,7 +136,13 @@ final class CleanerTask {
         }
         var filter = new CompactionFilter(
                 keys,
-                new CompactionFilter.Scope(claim.checkpointedStart(), end, nowMs, expiryMs, rules.deleteRetentionMs()),
+                new CompactionFilter.Scope(
+                        claim.checkpointedStart(),
+                        end,
+                        nowMs,
+                        expiryMs,
+                        rules.deleteRetentionMs(),
+                        log.compaction().markerCleanupOffset()),
                 retainedProducerBatches(segments)::contains);
         write(segments.stream().filter(segment -> segment.baseOffset() < end).toList(), filter);
         if (abortReason != null) {
@@ -178,7 +191,10 @@ final class CleanerTask {
                         log.compaction().storage(),
                         segments,
                         segments.get(segments.size() - 1).nextOffset())
-                .forEach((id, entry) -> offsets.addAll(entry.baseOffsets()));
+                .forEach((id, entry) -> {
+                    offsets.addAll(entry.baseOffsets());
+                    offsets.add(entry.markerOffset());
+                });
         return offsets;
     }
 
@@ -207,7 +223,7 @@ final class CleanerTask {
 
     /** Returns false if the map is full. */
     private boolean buildOffsetMap(BatchView batch, OffsetMap keys) {
-        if (batch.isControl() || batch.recordCount() == 0) {
+        if (batch.isControl() || batch.recordCount() == 0 || aborted.contains(batch)) {
             return true;
         }
         try {
@@ -294,7 +310,7 @@ final class CleanerTask {
 
     private boolean addTo(CleanedSegment file, BatchView batch, CompactionFilter filter) {
         long before = file.sizeBytes();
-        var entry = DecompressionLimit.run(batch, () -> filter.filter(batch));
+        var entry = DecompressionLimit.run(batch, () -> filter.filter(batch, aborted));
         // A rewritten batch can grow: it may change its encoding, and is compressed at the broker's level.
         if (before + (entry == null ? 0 : entry.remaining()) > limits.cleanedBytesMax()) {
             abortReason = CleanerStats.Outcome.SEGMENT_TOO_LARGE;
@@ -317,6 +333,7 @@ final class CleanerTask {
     private boolean scan(LogSegment segment, Predicate<BatchView> visitor) {
         var scan = new SegmentScan(segment.file(), 0, segment.baseOffset(), 0);
         try {
+            aborted = claim.view().abortedIn(segment.baseOffset(), segment.nextOffset());
             boolean[] declined = {false};
             var defect = scan.runWhile(batch -> {
                 declined[0] = !acquire(batch.sizeBytes()) || !visitor.test(batch);

@@ -1,5 +1,7 @@
 package io.flotilla.broker.log.cleaner;
 
+import io.flotilla.broker.log.segment.AbortedTransactions;
+import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
@@ -11,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Filters the batches of one cleaning. Retains the latest record of each key, and tombstones until their delete
- * horizon. Removes records without a key. Not thread-safe.
+ * horizon. Removes records without a key, and those of aborted transactions. Clears the transactional bit of committed
+ * batches, so that they no longer need their marker. Not thread-safe.
  */
 final class CompactionFilter {
     private final OffsetMap latest;
@@ -31,8 +34,9 @@ final class CompactionFilter {
      * @param nowMs milliseconds since the Unix epoch
      * @param expiryMs tombstones whose delete horizon is at or before this time are removed
      * @param deleteRetentionMs added to {@code nowMs} to set a new delete horizon
+     * @param markersEnd no replica needs the transaction markers below this offset
      */
-    record Scope(long start, long end, long nowMs, long expiryMs, long deleteRetentionMs) {
+    record Scope(long start, long end, long nowMs, long expiryMs, long deleteRetentionMs, long markersEnd) {
         long horizonMs() {
             long horizon = nowMs + deleteRetentionMs;
             return horizon < nowMs ? Long.MAX_VALUE : horizon;
@@ -48,12 +52,27 @@ final class CompactionFilter {
 
     /** Returns the retained part of the next batch, or null if only its offsets remain. */
     @Nullable
-    ByteBuffer filter(BatchView batch) {
+    ByteBuffer filter(BatchView batch, AbortedTransactions aborted) {
         if (batch.baseOffset() >= scope.end || batch.isControl()) {
+            boolean obsolete = batch.baseOffset() < Math.min(scope.end, scope.markersEnd)
+                    && !isNeededByProducerState.test(batch.baseOffset());
             recordsRead += batch.recordCount();
-            recordsKept += batch.recordCount();
-            return batch.entry();
+            recordsKept += obsolete ? 0 : batch.recordCount();
+            return obsolete ? null : batch.entry();
         }
+        boolean isAborted = aborted.contains(batch);
+        recordsRead += isAborted ? batch.recordCount() : 0;
+        ByteBuffer retained = isAborted ? emptied(batch) : filterReadable(batch);
+        return retained != null && batch.isTransactional() ? withoutTransactionalBit(retained) : retained;
+    }
+
+    private static ByteBuffer withoutTransactionalBit(ByteBuffer entry) {
+        ByteBuffer copy = ByteBuffer.allocate(entry.remaining()).put(entry).flip();
+        BatchPatch.transactional(BatchView.at(copy, 0), false);
+        return copy;
+    }
+
+    private @Nullable ByteBuffer filterReadable(BatchView batch) {
         try {
             return filterRecords(batch);
         } catch (CorruptBatchException e) { // malformed by the producer; consumers cannot read it either

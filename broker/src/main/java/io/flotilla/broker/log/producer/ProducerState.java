@@ -6,8 +6,11 @@ import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.SparseSequence;
+import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -16,16 +19,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * The last batches of each idempotent producer in a log, for deduplication (KIP-98). Always equals the result of
  * replaying the log, limited to the most recently active producers. A leader rejects appends that would evict an
- * unexpired producer, whose retried first batch would then look new. Owned by the partition loop.
+ * unexpired producer, whose retried first batch would then look new. A producer with an open transaction is never
+ * evicted, and one whose epoch was fenced by a marker goes first. Owned by the partition loop.
  */
 public final class ProducerState {
     /** First byte of a snapshot: the format, plus 1 if a producer was ever evicted. */
     private static final int FORMAT = 2;
+    /** From feature level 10, once the log has had a transaction. Adds the last marker's offset, and longer entries. */
+    private static final int TRANSACTIONS_FORMAT = 4;
 
     private final ProducerLimits limits;
     private final TreeMap<Long, ProducerStateEntry> producers = new TreeMap<>();
-    /** Producer ids by the offset of their last batch, least recently active first. */
+    /** Producer ids by the offset of their last batch, least recently active first; not those of the next two maps. */
     private final TreeMap<Long, Long> byLastWrite = new TreeMap<>();
+
+    /** Producers with an open transaction, by its first offset. */
+    private final TreeMap<Long, Long> open = new TreeMap<>();
+    /** Producers whose last batch is a marker that raised their epoch, by its offset. */
+    private final TreeMap<Long, Long> fenced = new TreeMap<>();
+
+    /** The offset of the last marker of any producer, even an evicted one; -1 if there is none. */
+    private long lastMarkerOffset = -1;
 
     private boolean hasEvicted;
 
@@ -70,7 +84,10 @@ public final class ProducerState {
         long sequence = SparseSequence.of(first);
         var entry = producers.get(first.producerId());
         long last = entry == null ? SparseSequence.NONE : entry.lastSparseSequence();
-        if (entry != null && sequence <= last && first.sizeBytes() == region.sizeBytes()) {
+        if (entry != null
+                && last != SparseSequence.NONE
+                && sequence <= last
+                && first.sizeBytes() == region.sizeBytes()) {
             return new SequenceCheckResult.Retry(entry.ceilingOffset(sequence));
         }
         boolean inOrder = sequence > last && (previous == SparseSequence.NONE || previous == last);
@@ -84,7 +101,10 @@ public final class ProducerState {
         long fresh = writers.stream().filter(id -> !producers.containsKey(id)).count();
         long forgotten = fresh == 0 ? 0 : Math.min(producers.size(), producers.size() + writers.size() - limits.max());
         var oldest = byLastWrite.values().iterator();
-        for (long i = 0; i < forgotten; i++) {
+        for (long i = fenced.size(); i < forgotten; i++) {
+            if (!oldest.hasNext()) { // all others have open transactions
+                return new SequenceCheckResult.TooManyProducers(limits, limits.expirationMs());
+            }
             var entry = producers.get(oldest.next());
             long idleMs = entry == null ? Long.MAX_VALUE : nowMs - entry.lastAppendMs();
             if (idleMs < limits.expirationMs()) {
@@ -138,10 +158,30 @@ public final class ProducerState {
         return producers.size();
     }
 
-    /** Applies an appended batch. */
+    /** Null for an unknown producer. */
+    public @Nullable ProducerStateEntry entry(long producerId) {
+        return producers.get(producerId);
+    }
+
+    /** The ids of the producers with an open transaction, by its first offset. */
+    public NavigableMap<Long, Long> openTransactions() {
+        return Collections.unmodifiableNavigableMap(open);
+    }
+
+    /** The first offset of the oldest open transaction; Long.MAX_VALUE if there is none. */
+    public long firstOpenOffset() {
+        return open.isEmpty() ? Long.MAX_VALUE : open.firstKey();
+    }
+
+    /** -1 if the log has never had a transaction marker. */
+    public long lastMarkerOffset() {
+        return lastMarkerOffset;
+    }
+
+    /** Applies an appended batch. A transaction marker must be whole; for any other batch the header is enough. */
     public void update(BatchView batch) {
         long id = batch.producerId();
-        if (id == BatchLayout.NO_PRODUCER_ID || batch.isControl()) {
+        if (id == BatchLayout.NO_PRODUCER_ID || (batch.isControl() && !TransactionMarker.isMarker(batch))) {
             return;
         }
         var entry = producers.get(id);
@@ -149,23 +189,40 @@ public final class ProducerState {
             entry = new ProducerStateEntry(batch.producerEpoch());
             producers.put(id, entry);
         } else {
-            byLastWrite.remove(entry.lastBaseOffset());
+            indexOf(entry).remove(keyOf(entry));
         }
-        entry.append(batch);
-        byLastWrite.put(entry.lastBaseOffset(), id);
+        if (batch.isControl()) {
+            entry.appendMarker(batch);
+            lastMarkerOffset = batch.baseOffset();
+        } else {
+            entry.append(batch);
+        }
+        indexOf(entry).put(keyOf(entry), id);
         evictExcess();
     }
 
+    private NavigableMap<Long, Long> indexOf(ProducerStateEntry entry) {
+        if (entry.hasOpenTransaction()) {
+            return open;
+        }
+        return entry.isFenced() ? fenced : byLastWrite;
+    }
+
+    private static long keyOf(ProducerStateEntry entry) {
+        return entry.hasOpenTransaction() ? entry.firstOpenOffset() : entry.lastBaseOffset();
+    }
+
     private void evictExcess() {
-        while (producers.size() > limits.max()) {
-            producers.remove(byLastWrite.pollFirstEntry().getValue());
+        while (producers.size() > Math.max(limits.max(), open.size())) {
+            producers.remove(
+                    (fenced.isEmpty() ? byLastWrite : fenced).pollFirstEntry().getValue());
             hasEvicted = true;
         }
     }
 
     /** Whether truncating to {@code logEnd} needs no rebuild. */
     public boolean isUnaffectedByTruncation(long logEnd) {
-        return !hasEvicted && (byLastWrite.isEmpty() || byLastWrite.lastKey() < logEnd);
+        return !hasEvicted && producers.values().stream().allMatch(entry -> entry.lastBaseOffset() < logEnd);
     }
 
     public void forEach(BiConsumer<Long, ProducerStateEntry> visitor) {
@@ -198,35 +255,50 @@ public final class ProducerState {
             var kept = nowMs - entry.lastAppendMs() < limits.expirationMs() ? entry.below(offset) : null;
             if (kept != null) {
                 below.producers.put(id, kept);
+                below.lastMarkerOffset = Math.max(below.lastMarkerOffset, kept.markerOffset());
             }
         });
         return below.size() == 0 ? null : below.encode();
     }
 
     public ByteBuffer encode() {
-        var bytes = ByteBuffer.allocate(1 + producers.size() * (Long.BYTES + ProducerStateEntry.BYTES));
-        bytes.put((byte) (hasEvicted ? FORMAT + 1 : FORMAT));
-        producers.forEach((id, entry) -> entry.writeTo(bytes.putLong(id)));
+        boolean transactions =
+                lastMarkerOffset >= 0 || producers.values().stream().anyMatch(ProducerStateEntry::hasOpenTransaction);
+        var bytes = ByteBuffer.allocate(headerBytes(transactions) + producers.size() * entryBytes(transactions));
+        bytes.put((byte) ((transactions ? TRANSACTIONS_FORMAT : FORMAT) + (hasEvicted ? 1 : 0)));
+        if (transactions) {
+            bytes.putLong(lastMarkerOffset);
+        }
+        producers.forEach((id, entry) -> entry.writeTo(bytes.putLong(id), transactions));
         return bytes.flip();
+    }
+
+    private static int headerBytes(boolean transactions) {
+        return transactions ? 1 + Long.BYTES : 1;
+    }
+
+    private static int entryBytes(boolean transactions) {
+        return Long.BYTES + ProducerStateEntry.BYTES + (transactions ? ProducerStateEntry.TRANSACTION_BYTES : 0);
     }
 
     /** Reads what {@link #encode} wrote; null if malformed. */
     public static @Nullable ProducerState decode(ByteBuffer bytes, ProducerLimits limits) {
-        if ((bytes.remaining() - 1) % (Long.BYTES + ProducerStateEntry.BYTES) != 0) {
-            return null;
-        }
-        int form = bytes.get();
-        if (form != FORMAT && form != FORMAT + 1) {
+        int size = bytes.remaining();
+        int first = size == 0 ? 0 : bytes.get();
+        boolean transactions = (first & ~1) == TRANSACTIONS_FORMAT;
+        if ((!transactions && (first & ~1) != FORMAT)
+                || (size - headerBytes(transactions)) % entryBytes(transactions) != 0) {
             return null;
         }
         var state = new ProducerState(limits);
-        state.hasEvicted = form != FORMAT;
+        state.hasEvicted = (first & 1) != 0;
+        state.lastMarkerOffset = transactions ? bytes.getLong() : -1;
         try {
             while (bytes.hasRemaining()) {
                 long id = bytes.getLong();
-                var entry = ProducerStateEntry.readFrom(bytes);
+                var entry = ProducerStateEntry.readFrom(bytes, transactions);
                 state.producers.put(id, entry);
-                state.byLastWrite.put(entry.lastBaseOffset(), id);
+                state.indexOf(entry).put(keyOf(entry), id);
             }
         } catch (IllegalArgumentException notAnEntry) {
             return null;

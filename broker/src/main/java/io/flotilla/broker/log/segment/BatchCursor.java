@@ -5,6 +5,7 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchCursor {
     private static final int WINDOW_BYTES = 4096;
+    private static final int NEEDED_BYTES = Math.max(BatchLayout.MAX_PREFIX_BYTES, TransactionMarker.BYTES);
 
     private final DiskFile file;
     private final long limit;
@@ -41,7 +43,7 @@ public final class BatchCursor {
         if (next >= limit) {
             return false;
         }
-        long needed = Math.min(BatchLayout.MAX_PREFIX_BYTES, limit - next);
+        long needed = Math.min(NEEDED_BYTES, limit - next);
         if (next < windowStart || next + needed > windowStart + window.limit()) {
             load();
         }
@@ -65,12 +67,18 @@ public final class BatchCursor {
         windowStart = next;
     }
 
-    /** The current batch, header only. */
+    /** The current batch: its header, or all of it if it is no larger than a transaction marker. */
     public BatchView batch() {
         if (batch == null) {
             throw new IllegalStateException("the cursor is not positioned on a batch");
         }
         return batch;
+    }
+
+    /** Whether the current batch has the size of a transaction marker, and does not match its CRC. */
+    public boolean isCorruptMarker() {
+        return batch().sizeBytes() == TransactionMarker.BYTES
+                && (batch().end() > window.limit() || !batch().crcMatches());
     }
 
     /** File position of the current batch. */

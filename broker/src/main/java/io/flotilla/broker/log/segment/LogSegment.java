@@ -35,6 +35,7 @@ public final class LogSegment {
     /** Null for a rolled segment that was not read recently. */
     private volatile @Nullable OffsetIndex index;
 
+    private volatile MarkerIndex.Bounds markers = MarkerIndex.Bounds.NONE;
     /** Whether the index was used since the last idle check. */
     private volatile boolean indexUsed;
 
@@ -138,6 +139,15 @@ public final class LogSegment {
 
     public int sizeBytes() {
         return sizeBytes;
+    }
+
+    MarkerIndex.Bounds markers() {
+        return markers;
+    }
+
+    /** The lowest offset that a transaction marker in this segment aborts; Long.MAX_VALUE if there is none. */
+    public long firstAbortedOffset() {
+        return markers.firstAbortedOffset();
     }
 
     VerifiedRanges verified() {
@@ -278,6 +288,9 @@ public final class LogSegment {
             var batch = cursor.batch();
             rebuilt.maybeAppend((int) (batch.baseOffset() - baseOffset), (int) cursor.position(), newestMs);
             newestMs = Math.max(newestMs, batch.maxTimestampMs());
+            if (!cursor.isCorruptMarker()) {
+                rebuilt.markers().maybeAppend(batch);
+            }
         }
         return rebuilt;
     }
@@ -294,6 +307,10 @@ public final class LogSegment {
     /** Updates the index and bounds for the next batch in the file. */
     public void indexBatch(BatchView batch) {
         index().maybeAppend((int) (batch.baseOffset() - baseOffset), sizeBytes, maxTimestampMs);
+        if (batch.isControl()) {
+            index().markers().maybeAppend(batch);
+            markers = index().markers().bounds();
+        }
         firstMs = sizeBytes == 0 ? timeOf(batch) : firstMs;
         if (batch.appendTimeMs() > maxAppendMs) {
             maxAppendMs = batch.appendTimeMs();
@@ -339,7 +356,8 @@ public final class LogSegment {
     /** Truncates at a batch boundary. The caller resets the maximum timestamp. */
     public void truncateTo(int position, long offset) {
         file().truncate(position);
-        index = index().truncatedTo(position);
+        index = index().truncatedTo(position, offset);
+        markers = index().markers().bounds();
         sizeBytes = position;
         nextOffset = offset;
     }
@@ -360,6 +378,7 @@ public final class LogSegment {
     public void reset() {
         restoredAppendMs = NO_TIMESTAMP;
         index = new OffsetIndex(indexIntervalBytes);
+        markers = MarkerIndex.Bounds.NONE;
         sizeBytes = 0;
         nextOffset = baseOffset;
         resetMaxTimestamp(NO_TIMESTAMP, -1);
@@ -371,6 +390,7 @@ public final class LogSegment {
             restoredAppendMs = NOT_LOADED;
         }
         index = finished ? null : summary.index();
+        markers = summary.index().markers().bounds();
         firstMs = NO_TIMESTAMP;
         sizeBytes = summary.sizeBytes();
         nextOffset = summary.nextOffset();

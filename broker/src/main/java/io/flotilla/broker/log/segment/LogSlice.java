@@ -26,6 +26,7 @@ public final class LogSlice implements AutoCloseable {
     /** Captured before any byte is read, so that {@link #markVerified} is ignored if corruption was reported since. */
     private final int verificationEpoch;
 
+    private AbortedTransactions aborted = AbortedTransactions.NONE;
     private volatile boolean open;
 
     /** Takes over the caller's reference to the segment. */
@@ -50,6 +51,20 @@ public final class LogSlice implements AutoCloseable {
 
     static LogSlice empty(long offset) {
         return new LogSlice(null, 0, 0, offset, offset, false, TruncationTracker.NONE);
+    }
+
+    /** The transactions whose batches the reader must not pass on; none unless the read was read_committed. */
+    public AbortedTransactions aborted() {
+        return aborted;
+    }
+
+    void setAborted(AbortedTransactions transactions) {
+        aborted = transactions;
+    }
+
+    /** False if the slice certainly has no transaction marker. */
+    public boolean mayHaveMarkers() {
+        return segment != null && segment.markers().hasMarkers();
     }
 
     public boolean isEmpty() {

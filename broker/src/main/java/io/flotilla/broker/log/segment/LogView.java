@@ -91,6 +91,52 @@ public final class LogView {
         }
     }
 
+    /** As {@link #read}, and sets {@link LogSlice#aborted}. The upper offset is at most the last stable offset. */
+    public @Nullable LogSlice readCommitted(long fromOffset, int maxBytes, long upperOffset) {
+        LogSlice slice = read(fromOffset, maxBytes, upperOffset);
+        if (slice != null && !slice.isEmpty()) {
+            try {
+                slice.setAborted(abortedIn(slice.baseOffset(), slice.nextOffset()));
+            } catch (RuntimeException e) {
+                slice.close();
+                throw e;
+            }
+        }
+        return slice;
+    }
+
+    /**
+     * The aborted transactions that overlap {@code [from, to)}, a range below the last stable offset. May read the
+     * indexes of later segments, which hold the markers. Throws as {@link #read} does.
+     */
+    public AbortedTransactions abortedIn(long from, long to) {
+        AbortedTransactions found = null;
+        for (int i = segmentAt(from); i < segments.length; i++) {
+            if (segments[i].firstAbortedOffset() < to) {
+                found = found == null ? new AbortedTransactions() : found;
+                collectAborted(segments[i], from, to, found);
+            }
+        }
+        current.check();
+        return found == null ? AbortedTransactions.NONE : found;
+    }
+
+    private void collectAborted(LogSegment segment, long from, long to, AbortedTransactions target) {
+        if (!segment.retain()) {
+            throw new LogTruncatedException();
+        }
+        try {
+            int expected = segment.markers().aborts();
+            MarkerIndex index = segment.index().markers();
+            if (index.bounds().aborts() < expected) { // the index was rebuilt from a corrupt file
+                throw current.corrupt(segment.baseOffset(), segment.path() + " has a corrupt transaction marker");
+            }
+            index.collect(from, to, target);
+        } finally {
+            segment.release();
+        }
+    }
+
     /**
      * Whether a {@link #read} from this offset, which must be in the log, is unlikely to wait for the disk: the file is
      * open, the index is in memory, and the bytes were appended or verified recently. Does no I/O.

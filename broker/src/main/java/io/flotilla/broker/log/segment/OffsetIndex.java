@@ -28,8 +28,20 @@ public final class OffsetIndex {
     private volatile Entries entries = new Entries(FIRST_CAPACITY);
     private volatile int count;
 
+    private final MarkerIndex markers;
+
     public OffsetIndex(int intervalBytes) {
+        this(intervalBytes, new MarkerIndex());
+    }
+
+    private OffsetIndex(int intervalBytes, MarkerIndex markers) {
         this.intervalBytes = intervalBytes;
+        this.markers = markers;
+    }
+
+    /** Loaded and evicted with this index. */
+    MarkerIndex markers() {
+        return markers;
     }
 
     /** Indexes a batch unless it is within the index interval. The timestamp is the largest of all earlier batches. */
@@ -116,9 +128,9 @@ public final class OffsetIndex {
         return low == 0 ? 0 : current.positions[low - 1];
     }
 
-    /** A copy of the entries before {@code position}. */
-    OffsetIndex truncatedTo(int position) {
-        var cut = new OffsetIndex(intervalBytes);
+    /** A copy for the segment truncated to this position and end offset. */
+    OffsetIndex truncatedTo(int position, long endOffset) {
+        var cut = new OffsetIndex(intervalBytes, markers.truncatedTo(endOffset));
         var current = entries;
         for (int i = 0; i < count && current.positions[i] < position; i++) {
             cut.maybeAppend(current.relativeOffsets[i], current.positions[i], current.newestBeforeMs[i]);
@@ -162,8 +174,8 @@ public final class OffsetIndex {
     }
 
     /** Reads what {@link #writeTo} wrote, up to the buffer's limit. */
-    static OffsetIndex readFrom(ByteBuffer source, int intervalBytes) {
-        var index = new OffsetIndex(intervalBytes);
+    static OffsetIndex readFrom(ByteBuffer source, int intervalBytes, MarkerIndex markers) {
+        var index = new OffsetIndex(intervalBytes, markers);
         int count = source.remaining() / ENTRY_BYTES;
         var entries = new Entries(Math.max(FIRST_CAPACITY, count));
         for (int i = 0; i < count; i++) {

@@ -14,23 +14,38 @@ public record SegmentSummary(
         OffsetIndex index, int sizeBytes, long nextOffset, long maxTimestampMs, long maxTimestampOffset) {
     private static final int FIXED_BYTES = Integer.BYTES + 3 * Long.BYTES;
 
+    /** Set in the size field if a {@link MarkerIndex} precedes the entries; from feature level 10. */
+    private static final int HAS_MARKERS = 1 << 31;
+
     public ByteBuffer encode() {
-        var bytes = ByteBuffer.allocate(FIXED_BYTES + index.count() * OffsetIndex.ENTRY_BYTES);
-        bytes.putInt(sizeBytes).putLong(nextOffset).putLong(maxTimestampMs).putLong(maxTimestampOffset);
+        boolean hasMarkers = index.markers().bounds().hasMarkers();
+        ByteBuffer markers = hasMarkers ? index.markers().encode() : ByteBuffer.allocate(0);
+        var bytes = ByteBuffer.allocate(FIXED_BYTES + markers.remaining() + index.count() * OffsetIndex.ENTRY_BYTES);
+        bytes.putInt(hasMarkers ? sizeBytes | HAS_MARKERS : sizeBytes);
+        bytes.putLong(nextOffset)
+                .putLong(maxTimestampMs)
+                .putLong(maxTimestampOffset)
+                .put(markers);
         index.writeTo(bytes);
         return bytes.flip();
     }
 
     /** Reads what {@link #encode} wrote; null if malformed. */
     public static @Nullable SegmentSummary decode(ByteBuffer bytes, int indexIntervalBytes) {
-        if (bytes.remaining() < FIXED_BYTES || (bytes.remaining() - FIXED_BYTES) % OffsetIndex.ENTRY_BYTES != 0) {
+        if (bytes.remaining() < FIXED_BYTES) {
             return null;
         }
-        int size = bytes.getInt();
+        int sizeField = bytes.getInt();
         long next = bytes.getLong();
         long newest = bytes.getLong();
         long newestOffset = bytes.getLong();
-        var index = OffsetIndex.readFrom(bytes, indexIntervalBytes);
+        var markers = new MarkerIndex();
+        if (((sizeField & HAS_MARKERS) != 0 && !markers.readFrom(bytes))
+                || bytes.remaining() % OffsetIndex.ENTRY_BYTES != 0) {
+            return null;
+        }
+        int size = sizeField & ~HAS_MARKERS;
+        var index = OffsetIndex.readFrom(bytes, indexIntervalBytes, markers);
         return index.fits(size) ? new SegmentSummary(index, size, next, newest, newestOffset) : null;
     }
 }

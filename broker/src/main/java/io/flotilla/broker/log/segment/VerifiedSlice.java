@@ -33,6 +33,7 @@ public final class VerifiedSlice implements RegionBytes {
     private int validBytes;
     private long nextOffset;
     private boolean hasKafkaBatches;
+    private boolean hasMarkers;
 
     private static final class Window {
         /** Direct, so that it replaces the JDK's temporary buffer and adds no copy. */
@@ -84,6 +85,7 @@ public final class VerifiedSlice implements RegionBytes {
         int end = validBytes + batch.sizeBytes();
         long endOffset = batch.nextOffset();
         hasKafkaBatches |= batch.isKafkaEncoded();
+        hasMarkers |= batch.isControl();
         if (crc(windowStart + batch.bodyPosition() + BatchLayout.CRC_START, end) != expected) {
             throw slice.corrupt(nextOffset, validBytes, "the batch does not match its crc");
         }
@@ -119,6 +121,11 @@ public final class VerifiedSlice implements RegionBytes {
     /** False if no batch is Kafka-encoded. Known only here, because verification reads every header. */
     public boolean hasKafkaBatches() {
         return hasKafkaBatches;
+    }
+
+    /** False if no batch is a transaction marker. */
+    public boolean hasMarkers() {
+        return hasMarkers;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.flotilla.broker.partition.context;
 
+import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.segment.LogView;
 import io.flotilla.broker.partition.request.CommittedLog;
 import java.util.LinkedHashSet;
@@ -42,16 +43,17 @@ public final class CommittedLogPublisher {
     }
 
     /** Notifies the watchers before it returns, so that a response sent afterwards cannot overtake the change. */
-    public void publish(LogView view, long highWatermark, int leaderEpoch) {
+    public void publish(PartitionLog log, long highWatermark, int leaderEpoch) {
+        LogView view = log.view();
         CommittedLog last = current;
         if (last == null
                 || last.highWatermark() != highWatermark
                 || last.leaderEpoch() != leaderEpoch
                 || last.view().logStart() != view.logStart()) {
-            current = new CommittedLog(view, highWatermark, leaderEpoch);
+            current = CommittedLog.of(log, highWatermark, leaderEpoch);
             notifyWatchers();
         } else if (last.view() != view) {
-            current = new CommittedLog(view, highWatermark, leaderEpoch);
+            current = CommittedLog.of(log, highWatermark, leaderEpoch);
         }
     }
 

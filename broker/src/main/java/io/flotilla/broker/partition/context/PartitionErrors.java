@@ -136,6 +136,23 @@ public final class PartitionErrors {
                         + " is compacted (cleanup.policy=compact): give every record a key");
     }
 
+    /** Maps the coordinator's failure to add this partition to the error that Kafka's producers expect. */
+    public FlotillaError notEnlisted(FlotillaError cause) {
+        String message = "partition " + partition + " could not join the transaction: " + cause.message();
+        if (cause.code().mayPass()) {
+            return notApplied(ErrorCode.NOT_ENOUGH_REPLICAS, message).withRetryAfterMs(SHORT_BACKOFF_MS);
+        }
+        return notApplied(
+                cause.code() == ErrorCode.PRODUCER_FENCED ? ErrorCode.INVALID_PRODUCER_EPOCH : cause.code(), message);
+    }
+
+    public FlotillaError notTransactional(long producerId) {
+        return notApplied(
+                ErrorCode.INVALID_TXN_STATE,
+                "producer " + producerId + " has an open transaction in partition " + partition
+                        + ", but its batch is not transactional");
+    }
+
     public FlotillaError noBatches() {
         return notApplied(ErrorCode.INVALID_RECORD, "the request contains no batch");
     }

@@ -4,6 +4,7 @@ import io.flotilla.broker.isr.Eligibility;
 import io.flotilla.broker.isr.LastContactTimes;
 import io.flotilla.broker.partition.replication.ReplicaRequestSender;
 import io.flotilla.broker.partition.replication.ReplicaSessionIds;
+import io.flotilla.broker.partition.request.TransactionClient;
 import io.flotilla.model.time.Clock;
 import java.util.concurrent.Executor;
 
@@ -14,6 +15,7 @@ import java.util.concurrent.Executor;
  * @param contacts when this broker last heard from other nodes
  * @param logFiles runs blocking segment deletion; never a loop
  * @param validators validate compressed and large requests; never a loop
+ * @param transactions calls transaction coordinators
  */
 public record PartitionServices(
         int brokerId,
@@ -26,4 +28,5 @@ public record PartitionServices(
         BrokerEndpoints endpoints,
         PartitionListener listener,
         Executor logFiles,
-        Validators validators) {}
+        Validators validators,
+        TransactionClient transactions) {}

@@ -4,6 +4,7 @@ import io.flotilla.broker.partition.replication.FollowerStream;
 import io.flotilla.broker.partition.replication.ReceivedResponse;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaResponseCallback;
+import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.broker.partition.request.DelayedFetch;
 import io.flotilla.broker.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.partition.request.EpochEndParams;
@@ -11,8 +12,10 @@ import io.flotilla.broker.partition.request.EpochEndResult;
 import io.flotilla.broker.partition.request.OffsetSearch;
 import io.flotilla.broker.partition.request.OffsetSearchParams;
 import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.TransactionMarker;
 
 /**
  * A replica's behaviour in one leader epoch: leader, follower, read-only or inactive. The defaults reject requests that
@@ -42,6 +45,10 @@ public interface ReplicaRole {
     }
 
     default void cancel(DelayedFetch fetch) {}
+
+    default void writeMarker(TransactionMarker marker, CallContext caller, ResultCallback<AppendResult> callback) {
+        callback.onFailure(unavailableError());
+    }
 
     default void findOffset(OffsetSearchParams params, ResultCallback<OffsetSearch> callback) {
         callback.onFailure(unavailableError());

@@ -66,7 +66,8 @@ public final class FollowerReplica implements ReplicaRole {
                 context.log().lastEpoch(),
                 context.log().pendingDeletion().checkpointedStart(),
                 context.settings().replicaFetchBytesMax(),
-                RESPONSES_PER_FETCH_MAX));
+                RESPONSES_PER_FETCH_MAX,
+                context.log().compaction().cleanedOffset()));
     }
 
     public boolean follows(FollowerAssignment other) {
@@ -191,6 +192,7 @@ public final class FollowerReplica implements ReplicaRole {
     private void adoptLeaderOffsets(ReplicaResponseHeader header) {
         state.onLog(context.followerLog());
         state.adoptHighWatermark(header.highWatermark());
+        context.log().compaction().advanceMarkerCleanup(header.markerCleanupOffset());
         if (header.logStart() > context.log().logStart()) {
             context.advanceLogStart(Math.min(header.logStart(), state.highWatermark()), "the leader deleted them");
         }

@@ -15,6 +15,8 @@ import io.flotilla.broker.log.LeaderEpochCache;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.RetentionPolicy;
 import io.flotilla.broker.log.TimestampBounds;
+import io.flotilla.broker.log.producer.ProducerState;
+import io.flotilla.broker.log.producer.ProducerStateEntry;
 import io.flotilla.broker.log.producer.SequenceCheckResult;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.log.segment.LogView;
@@ -44,6 +46,7 @@ import io.flotilla.broker.partition.request.OffsetSearchResult;
 import io.flotilla.broker.partition.request.OffsetSpec;
 import io.flotilla.broker.partition.request.RecordRules;
 import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -51,7 +54,10 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchValidator;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -68,6 +74,8 @@ public final class LeaderReplica implements ReplicaRole {
     private final PendingFollowerFetches followerFetches;
     private final PendingLogEndQueries endQueries;
     private final PendingDeleteRecords deletions;
+    private final LeaderTransactions transactions;
+    private final MarkerCleanup markerCleanup;
 
     public LeaderReplica(PartitionContext context, LeaderState state) {
         this.context = context;
@@ -77,6 +85,8 @@ public final class LeaderReplica implements ReplicaRole {
         this.followerFetches = new PendingFollowerFetches(context, state);
         this.endQueries = new PendingLogEndQueries(context.settings().pendingFetchesMax());
         this.deletions = new PendingDeleteRecords(context, state);
+        this.transactions = new LeaderTransactions(context, this::writeAbortMarker);
+        this.markerCleanup = new MarkerCleanup(context, state);
     }
 
     public LeaderState state() {
@@ -102,9 +112,25 @@ public final class LeaderReplica implements ReplicaRole {
         }
         BatchValidator.Result result = validation.get();
         if (result instanceof BatchValidator.Valid valid) {
-            appendValid(request.withBatches(valid.batches()), valid, callback);
+            AppendRequest validated = request.withBatches(valid.batches());
+            if (request.transaction() == null) {
+                appendValid(validated, valid, callback);
+            } else {
+                transactions.append(
+                        validated, request.transaction(), callback, reply -> appendEnlisted(validated, valid, reply));
+            }
         } else {
             rejectAppend(request, callback, context.errors().invalidBatch(((BatchValidator.Invalid) result).defect()));
+        }
+    }
+
+    /** The request may have waited for its transaction coordinator, so the leader's state is checked again. */
+    private void appendEnlisted(AppendRequest request, BatchValidator.Valid valid, AppendCallback callback) {
+        FlotillaError error = checkWritable(request, context.nowNanos());
+        if (error == null) {
+            appendValid(request, valid, callback);
+        } else {
+            rejectAppend(request, callback, error);
         }
     }
 
@@ -134,6 +160,7 @@ public final class LeaderReplica implements ReplicaRole {
         FlotillaError error = checkRecords(valid, rules);
         if (error == null) {
             error = checkCapacityAndSequence(sequenceCheck, request);
+            error = error == null && request.transaction() == null ? checkNoOpenTransaction(batches) : error;
         } else {
             callback.onInvalidRecords(rules);
         }
@@ -148,11 +175,29 @@ public final class LeaderReplica implements ReplicaRole {
         SequenceCheckResult sequenceCheck = context.log().producers().check(batches, nowMs);
         AppendRequest.KafkaOrigin kafka = request.kafka();
         if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
+                && request.transaction() != null
+                && !request.transaction().verifyOnly()) {
+            return new SequenceCheckResult.OutOfOrder(unknown.producerId(), 0, unknown.baseSequence()); // a new epoch
+        }
+        if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
                 && kafka != null
                 && kafka.mayStartAtAnySequence().getAsBoolean()) {
             return context.log().producers().checkCapacity(Set.of(unknown.producerId()), nowMs);
         }
         return sequenceCheck;
+    }
+
+    private @Nullable FlotillaError checkNoOpenTransaction(BatchRegion batches) {
+        ProducerState producers = context.log().producers();
+        if (producers.firstOpenOffset() != Long.MAX_VALUE) {
+            for (BatchView batch : batches) {
+                ProducerStateEntry entry = producers.entry(batch.producerId());
+                if (entry != null && entry.hasOpenTransaction()) {
+                    return context.errors().notTransactional(batch.producerId());
+                }
+            }
+        }
+        return null;
     }
 
     private void rejectAppend(AppendRequest request, AppendCallback callback, FlotillaError error) {
@@ -287,6 +332,54 @@ public final class LeaderReplica implements ReplicaRole {
                 duplicate);
     }
 
+    // ---- transaction markers -------------------------------------------------------------------------------------
+
+    @Override
+    public void writeMarker(TransactionMarker marker, CallContext caller, ResultCallback<AppendResult> callback) {
+        writeMarkers(() -> transactions.onMarker(marker), caller, new AppendCallback() {
+            @Override
+            public void onAcknowledged(AppendResult result) {
+                callback.onResult(result);
+            }
+
+            @Override
+            public void onFailed(FlotillaError error) {
+                callback.onFailure(error);
+            }
+        });
+    }
+
+    /** If this fails, the transaction stays open and is resolved again. */
+    private void writeAbortMarker(TransactionMarker marker) {
+        writeMarkers(() -> List.of(marker), CallContext.internal("transaction-abort"), new AppendCallback() {
+            @Override
+            public void onAcknowledged(AppendResult result) {}
+
+            @Override
+            public void onFailed(FlotillaError error) {}
+        });
+    }
+
+    /** Markers may use the disk reserve. With none to append, the response waits until the log end is committed. */
+    private void writeMarkers(Supplier<List<TransactionMarker>> source, CallContext caller, AppendCallback callback) {
+        var request = new AppendRequest(caller, EpochEnd.NO_EPOCH, Acks.ALL, ByteBuffer.allocate(0));
+        FlotillaError error = checkWritable(request, context.nowNanos());
+        if (error != null || state.committed().belowMinIsr()) {
+            callback.onFailed(error != null ? error : context.errors().notEnoughReplicas(state.committed()));
+            return;
+        }
+        List<TransactionMarker> markers = source.get();
+        if (markers.isEmpty()) {
+            long last = context.log().logEnd() - 1;
+            delayAck(request, callback, result(last, last, -1, true));
+        } else {
+            ByteBuffer batches = ByteBuffer.allocate(markers.size() * TransactionMarker.BYTES);
+            markers.forEach(marker ->
+                    batches.put(marker.encode(context.services().clock().wallMs())));
+            appendToLog(request.withBatches(batches.flip()), callback);
+        }
+    }
+
     // ---- fetch, offsets, deletion --------------------------------------------------------------------------------
 
     @Override
@@ -295,7 +388,7 @@ public final class LeaderReplica implements ReplicaRole {
         FlotillaError epoch = context.errors().checkLeaderEpoch(params.leaderEpoch(), state.leaderEpoch());
         if (epoch != null) {
             fetch.callback().onFailure(epoch);
-        } else if (params.offset() >= state.highWatermark() && isIsolated()) {
+        } else if (params.offset() >= readableEnd(params.readCommitted()) && isIsolated()) {
             // An empty response would keep the consumer here while a new leader appends.
             fetch.callback().onFailure(context.errors().isolated());
         } else if (fetches.isFull()) {
@@ -312,6 +405,10 @@ public final class LeaderReplica implements ReplicaRole {
     @Override
     public void cancel(DelayedFetch fetch) {
         fetches.cancel(fetch);
+    }
+
+    private long readableEnd(boolean readCommitted) {
+        return readCommitted ? context.log().lastStableOffset(state.highWatermark()) : state.highWatermark();
     }
 
     private void fetchAtConfirmedEnd(DelayedFetch fetch) {
@@ -356,7 +453,7 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     private OffsetSearch search(OffsetSearchParams params) {
-        long upper = state.highWatermark();
+        long upper = readableEnd(params.readCommitted());
         if (params.spec() == OffsetSpec.LATEST) {
             return known(upper, state.leaderEpoch());
         }
@@ -482,6 +579,7 @@ public final class LeaderReplica implements ReplicaRole {
             return;
         }
         deletions.updateFollowerLogStart(from.brokerId(), fetch.logStart());
+        markerCleanup.onFetch(from.brokerId(), fetch.cleanedOffset());
         state.onFetch(report, context.nowNanos());
         followerFetches.add(from, request, fetch, callback);
         context.markDirty();
@@ -531,7 +629,8 @@ public final class LeaderReplica implements ReplicaRole {
                 epochEnd,
                 null,
                 producers,
-                false);
+                false,
+                0);
     }
 
     @Override
@@ -578,6 +677,7 @@ public final class LeaderReplica implements ReplicaRole {
     public void end() {
         FlotillaError error = context.errors().deposed(state.leaderEpoch());
         acks.fail(context.errors().leadershipEnded(state.leaderEpoch()));
+        transactions.failAll(error);
         fetches.fail(error);
         endQueries.fail(error);
         deletions.fail();
@@ -587,6 +687,7 @@ public final class LeaderReplica implements ReplicaRole {
     public void onLogFailed(DiskException cause) {
         FlotillaError error = context.errors().storage(Outcome.NOT_APPLIED, cause);
         acks.fail(context.errors().storage(Outcome.UNKNOWN, cause));
+        transactions.failAll(error);
         fetches.fail(error);
         endQueries.fail(error);
         followerFetches.fail(error);
@@ -602,6 +703,8 @@ public final class LeaderReplica implements ReplicaRole {
 
     @Override
     public void afterIteration(long nowNanos) {
+        transactions.afterIteration();
+        markerCleanup.advance();
         state.onOwnReported(context.reportedOffset(), nowNanos);
         completeAcks();
         fetches.onHighWatermark(state.highWatermark(), state.leaderEpoch());
@@ -617,9 +720,10 @@ public final class LeaderReplica implements ReplicaRole {
     @Override
     public boolean onTick(long nowNanos) {
         acks.expire(nowNanos);
+        transactions.onTick(nowNanos);
         if ((!acks.isEmpty() || !fetches.isEmpty()) && isIsolated()) {
             acks.fail(context.errors().isolatedAfterAppend());
-            fetches.failFrom(state.highWatermark(), context.errors().isolated());
+            fetches.failFrom(readableEnd(true), context.errors().isolated());
         }
         fetches.expire(nowNanos, state.highWatermark(), state.leaderEpoch());
         endQueries.expire(nowNanos);
@@ -633,13 +737,13 @@ public final class LeaderReplica implements ReplicaRole {
 
     private void completeAcks() {
         // Publish first, so that a fetch sent after an acknowledgement finds the records.
-        context.publisher().publish(context.log().view(), state.highWatermark(), state.leaderEpoch());
+        context.publisher().publish(context.log(), state.highWatermark(), state.leaderEpoch());
         acks.complete(state.ownReported(), state.highWatermark());
     }
 
     private boolean needsTicks() {
         boolean waits = !acks.isEmpty() || !fetches.isEmpty() || !endQueries.isEmpty() || !deletions.isEmpty();
-        return state.needsTicks() || waits || followerFetches.hasOffsetUpdates();
+        return state.needsTicks() || waits || followerFetches.hasOffsetUpdates() || transactions.needsTicks();
     }
 
     private void propose(long nowNanos) {

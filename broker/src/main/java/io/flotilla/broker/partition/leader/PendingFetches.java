@@ -2,9 +2,9 @@ package io.flotilla.broker.partition.leader;
 
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.partition.context.PartitionContext;
+import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.DelayedFetch;
 import io.flotilla.broker.partition.request.FetchParams;
-import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.model.error.FlotillaError;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -79,7 +79,8 @@ final class PendingFetches {
     private boolean tryComplete(DelayedFetch fetch, long highWatermark, int leaderEpoch, boolean expired) {
         FetchParams params = fetch.params();
         int bytesMax = Math.min(params.maxBytes(), params.maxBatchBytes());
-        LogSlice slice = context.log().view().read(params.offset(), bytesMax, highWatermark);
+        CommittedLog log = CommittedLog.of(context.log(), highWatermark, leaderEpoch);
+        LogSlice slice = log.slice(params);
         if (slice == null) {
             fetch.callback()
                     .onFailure(context.errors()
@@ -95,13 +96,12 @@ final class PendingFetches {
             return true;
         }
         // A slice ends with its segment: if committed records follow it, waiting cannot make it larger.
-        boolean all = slice.isEmpty() || slice.nextOffset() >= highWatermark;
+        boolean all = slice.isEmpty() || slice.nextOffset() >= log.readableEnd(params.readCommitted());
         if (all && slice.length() < Math.min(params.minBytes(), bytesMax) && !expired) {
             slice.close();
             return false;
         }
-        fetch.callback()
-                .onResult(new FetchResult(slice, highWatermark, context.log().logStart(), leaderEpoch));
+        fetch.callback().onResult(log.result(slice));
         return true;
     }
 }

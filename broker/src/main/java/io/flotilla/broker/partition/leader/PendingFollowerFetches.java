@@ -210,7 +210,8 @@ final class PendingFollowerFetches {
                 null,
                 null,
                 null,
-                rest != null);
+                rest != null,
+                context.log().compaction().markerCleanupOffset());
         waiting.callback().onResult(new ReplicaResponse(header, records));
         return rest;
     }

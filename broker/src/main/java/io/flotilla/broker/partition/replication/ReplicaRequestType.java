@@ -10,17 +10,26 @@ public sealed interface ReplicaRequestType {
      * @param logStart its durable log start offset
      * @param maxBytes size limit of all responses together; a response's first batch is returned even if it is larger
      * @param maxResponses how many responses the leader may send before the next fetch; at least 1
+     * @param cleanedOffset its cleaner has applied the outcome of every transaction below this offset
      */
-    record Fetch(long logEnd, long reportedOffset, int lastEpoch, long logStart, int maxBytes, int maxResponses)
+    record Fetch(
+            long logEnd,
+            long reportedOffset,
+            int lastEpoch,
+            long logStart,
+            int maxBytes,
+            int maxResponses,
+            long cleanedOffset)
             implements ReplicaRequestType {
         /** A fetch with one response. */
         public Fetch(long logEnd, long reportedOffset, int lastEpoch, long logStart, int maxBytes) {
-            this(logEnd, reportedOffset, lastEpoch, logStart, maxBytes, 1);
+            this(logEnd, reportedOffset, lastEpoch, logStart, maxBytes, 1, 0);
         }
 
         /** The remainder of this fetch after a response of this size that ends at the offset. */
         public Fetch after(long nextOffset, int bytes) {
-            return new Fetch(nextOffset, reportedOffset, lastEpoch, logStart, maxBytes - bytes, maxResponses - 1);
+            return new Fetch(
+                    nextOffset, reportedOffset, lastEpoch, logStart, maxBytes - bytes, maxResponses - 1, cleanedOffset);
         }
     }
 

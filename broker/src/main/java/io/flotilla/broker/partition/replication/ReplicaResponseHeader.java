@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param epochEnd the result of an epoch end request
  * @param producerSnapshot producer state below the log start, for a follower that may have to restart there
  * @param fetchContinues the fetch stays pending, and its next response starts where this one ends
+ * @param markerCleanupOffset no replica needs the transaction markers below this offset
  */
 public record ReplicaResponseHeader(
         int leaderEpoch,
@@ -28,7 +29,8 @@ public record ReplicaResponseHeader(
         @Nullable EpochEnd epochEnd,
         @Nullable FlotillaError error,
         @Nullable ByteBuffer producerSnapshot,
-        boolean fetchContinues) {
+        boolean fetchContinues,
+        long markerCleanupOffset) {
     public ReplicaResponseHeader(
             int leaderEpoch,
             long session,
@@ -50,6 +52,7 @@ public record ReplicaResponseHeader(
                 epochEnd,
                 error,
                 null,
-                false);
+                false,
+                0);
     }
 }

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     owned by the partition until {@link AppendCallback#onConsumed}
  * @param sparse null for consecutive sequences
  * @param kafka null unless the batch came from a Kafka client
+ * @param transaction null unless the batches are transactional; they are then of one producer and epoch
  */
 public record AppendRequest(
         CallContext context,
@@ -24,7 +25,12 @@ public record AppendRequest(
         Acks acks,
         ByteBuffer batches,
         @Nullable Sparse sparse,
-        @Nullable KafkaOrigin kafka) {
+        @Nullable KafkaOrigin kafka,
+        @Nullable Transactional transaction) {
+
+    /** @param verifyOnly the client adds partitions to its transaction itself (before KIP-890) */
+    public record Transactional(String transactionalId, boolean verifyOnly) {}
+
     /**
      * A single batch of a Kafka client.
      *
@@ -45,11 +51,11 @@ public record AppendRequest(
     public record Sparse(long previous, Executor readers) {}
 
     public AppendRequest(CallContext context, int leaderEpoch, Acks acks, ByteBuffer batches) {
-        this(context, leaderEpoch, acks, batches, null, null);
+        this(context, leaderEpoch, acks, batches, null, null, null);
     }
 
     public AppendRequest withBatches(ByteBuffer replacement) {
-        return new AppendRequest(context, leaderEpoch, acks, replacement, sparse, kafka);
+        return new AppendRequest(context, leaderEpoch, acks, replacement, sparse, kafka, transaction);
     }
 
     /** Releases the request's buffer and, unless acks is NONE, reports the error. */

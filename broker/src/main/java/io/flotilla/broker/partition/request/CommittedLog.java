@@ -1,6 +1,7 @@
 package io.flotilla.broker.partition.request;
 
 import io.flotilla.broker.isr.EpochEnd;
+import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
@@ -9,8 +10,33 @@ import io.flotilla.model.disk.DiskException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A leader's log and high watermark at one moment, from which any thread can serve a fetch. Immutable. */
-public record CommittedLog(LogView view, long highWatermark, int leaderEpoch) {
+/**
+ * A leader's log, high watermark and last stable offset at one moment, from which any thread can serve a fetch.
+ * Immutable.
+ */
+public record CommittedLog(LogView view, long highWatermark, long lastStableOffset, int leaderEpoch) {
+    /** Loop only. */
+    public static CommittedLog of(PartitionLog log, long highWatermark, int leaderEpoch) {
+        return new CommittedLog(log.view(), highWatermark, log.lastStableOffset(highWatermark), leaderEpoch);
+    }
+
+    /** The offset up to which a fetch or search may read. */
+    public long readableEnd(boolean readCommitted) {
+        return readCommitted ? lastStableOffset : highWatermark;
+    }
+
+    /** Reads as {@link LogView#read} does, at the fetch's isolation level. */
+    public @Nullable LogSlice slice(FetchParams params) {
+        int bytesMax = Math.min(params.maxBytes(), params.maxBatchBytes());
+        return params.readCommitted()
+                ? view.readCommitted(params.offset(), bytesMax, lastStableOffset)
+                : view.read(params.offset(), bytesMax, highWatermark);
+    }
+
+    public FetchResult result(LogSlice records) {
+        return new FetchResult(records, highWatermark, lastStableOffset, view.logStart(), leaderEpoch);
+    }
+
     /** Whether the fetch's epoch and offset are valid here. If not, only the partition's loop can respond. */
     public boolean covers(FetchParams params) {
         return (params.leaderEpoch() == EpochEnd.NO_EPOCH || params.leaderEpoch() == leaderEpoch)
@@ -26,8 +52,8 @@ public record CommittedLog(LogView view, long highWatermark, int leaderEpoch) {
      */
     public @Nullable FetchResult read(FetchParams params) {
         try {
-            LogSlice slice = view.read(params.offset(), params.maxBytes(), highWatermark);
-            return slice == null ? null : new FetchResult(slice, highWatermark, view.logStart(), leaderEpoch);
+            LogSlice slice = slice(params);
+            return slice == null ? null : result(slice);
         } catch (LogTruncatedException | CorruptLogException | DiskException e) {
             return null;
         }
@@ -35,7 +61,6 @@ public record CommittedLog(LogView view, long highWatermark, int leaderEpoch) {
 
     /** An empty result with the current offsets, for a fetch that this log covers. Does no I/O. */
     public FetchResult skip(FetchParams params) {
-        LogSlice empty = Objects.requireNonNull(view.read(params.offset(), 0, params.offset()));
-        return new FetchResult(empty, highWatermark, view.logStart(), leaderEpoch);
+        return result(Objects.requireNonNull(view.read(params.offset(), 0, params.offset())));
     }
 }

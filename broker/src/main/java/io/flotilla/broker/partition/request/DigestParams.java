@@ -23,16 +23,15 @@ public record DigestParams(long startOffset, long endOffset, int leaderEpoch) {
             long start = Math.max(startOffset, log.logStart());
             return new DigestRange(log.view(), start, Math.max(start, Math.min(endOffset, highWatermark)), false);
         }
+        // Replicas agree on the last record of a key only below the last stable offset.
+        long limit = log.compaction().isEnabled() ? log.lastStableOffset(highWatermark) : highWatermark;
         if (endOffset < 0) { // the log start may have passed the caller's continuation offset
             long start = Math.max(startOffset, log.logStart());
             return new DigestRange(
-                    log.view(),
-                    start,
-                    Math.max(start, highWatermark),
-                    log.compaction().isEnabled());
+                    log.view(), start, Math.max(start, limit), log.compaction().isEnabled());
         }
         long start = startOffset < 0 ? log.logStart() : startOffset;
-        return start < log.logStart() || endOffset > highWatermark || start > endOffset
+        return start < log.logStart() || endOffset > limit || start > endOffset
                 ? null
                 : new DigestRange(log.view(), start, endOffset, log.compaction().isEnabled());
     }

@@ -9,6 +9,19 @@ package io.flotilla.broker.partition.request;
  * @param minBytes bytes to wait for, at least 1
  * @param deadlineNanos when to stop waiting, on the monotonic clock
  * @param maxBatchBytes the largest batch that the client accepts; a larger one fails with MESSAGE_TOO_LARGE
+ * @param readCommitted whether to stop at the last stable offset, and to look up the aborted transactions
  */
 public record FetchParams(
-        int leaderEpoch, long offset, int maxBytes, int minBytes, long deadlineNanos, int maxBatchBytes) {}
+        int leaderEpoch,
+        long offset,
+        int maxBytes,
+        int minBytes,
+        long deadlineNanos,
+        int maxBatchBytes,
+        boolean readCommitted) {
+    /** A read_uncommitted fetch. */
+    public FetchParams(
+            int leaderEpoch, long offset, int maxBytes, int minBytes, long deadlineNanos, int maxBatchBytes) {
+        this(leaderEpoch, offset, maxBytes, minBytes, deadlineNanos, maxBatchBytes, false);
+    }
+}

@@ -4,7 +4,7 @@ package io.flotilla.broker.partition.request;
 public enum OffsetSpec {
     /** The log start offset. */
     EARLIEST,
-    /** The high watermark. */
+    /** The high watermark, or the last stable offset. */
     LATEST,
     /** The first record at or after a timestamp. */
     TIMESTAMP,

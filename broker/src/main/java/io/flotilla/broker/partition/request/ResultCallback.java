@@ -1,6 +1,7 @@
 package io.flotilla.broker.partition.request;
 
 import io.flotilla.model.error.FlotillaError;
+import java.util.function.Consumer;
 
 /**
  * Receives the single result of a request. Called on the loop, or on the caller's thread when the queue is full; must
@@ -10,4 +11,19 @@ public interface ResultCallback<T> {
     void onResult(T result);
 
     void onFailure(FlotillaError error);
+
+    /** A callback that calls one of two functions. */
+    static <T> ResultCallback<T> of(Consumer<T> onResult, Consumer<FlotillaError> onFailure) {
+        return new ResultCallback<>() {
+            @Override
+            public void onResult(T result) {
+                onResult.accept(result);
+            }
+
+            @Override
+            public void onFailure(FlotillaError error) {
+                onFailure.accept(error);
+            }
+        };
+    }
 }

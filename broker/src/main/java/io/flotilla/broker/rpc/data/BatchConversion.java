@@ -19,13 +19,14 @@ import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.SnappyError;
 
 /**
- * Converts the batches of one fetch to the protobuf encoding, for a client that cannot read Kafka's. May block.
+ * Converts the batches of one gRPC fetch. Replaces transaction markers and aborted batches with filler batches, and
+ * Kafka's encoding with protobuf unless the client accepts it. May block.
  *
  * @param offset the fetch offset
  * @param bytesMax limits the converted size of the result, unless it has one batch
  * @param batchBytesMax the largest batch that the client accepts
  */
-record BatchConversion(long offset, int bytesMax, int batchBytesMax) {
+record BatchConversion(long offset, int bytesMax, int batchBytesMax, boolean acceptsKafkaEncoding) {
     /** No batch is added after this many bytes were decompressed, so that a fetch cannot monopolize a reader thread. */
     private static final int RECORD_BYTES_MAX = 16 << 20;
 
@@ -50,11 +51,11 @@ record BatchConversion(long offset, int bytesMax, int batchBytesMax) {
         int converted = 0;
         long recordBytes = 0;
         BatchView batch = BatchView.at(stored, 0);
-        ByteBuffer entry = convertFirst(batch);
+        ByteBuffer entry = isHidden(batch, slice) ? filler(batch) : convertFirst(batch);
         while (entry != null) {
             // Copied at once: an entry may be a small part of an array that was sized for the decompressed records.
             output.write(entry.array(), entry.arrayOffset() + entry.position(), entry.remaining());
-            if (batch.isKafkaEncoded()) {
+            if (needsConversion(batch) && !isHidden(batch, slice)) {
                 converted++;
                 recordBytes += batch.uncompressedSize();
             }
@@ -63,9 +64,21 @@ record BatchConversion(long offset, int bytesMax, int batchBytesMax) {
             if (batch == null || recordBytes >= RECORD_BYTES_MAX || batch.sizeBytes() > limit - output.size()) {
                 break;
             }
-            entry = tryConvert(batch, limit - output.size());
+            entry = isHidden(batch, slice) ? filler(batch) : tryConvert(batch, limit - output.size());
         }
         return new Result(ByteBuffer.wrap(output.toByteArray()), converted);
+    }
+
+    private static boolean isHidden(BatchView batch, LogSlice slice) {
+        return batch.isControl() || slice.aborted().contains(batch);
+    }
+
+    private static ByteBuffer filler(BatchView batch) {
+        return BatchRewrite.filler(batch, batch.lastOffset());
+    }
+
+    private boolean needsConversion(BatchView batch) {
+        return batch.isKafkaEncoded() && !acceptsKafkaEncoding;
     }
 
     /** Null unless a whole, valid batch with this base offset is there. */
@@ -102,16 +115,16 @@ record BatchConversion(long offset, int bytesMax, int batchBytesMax) {
         }
     }
 
-    private static @Nullable ByteBuffer tryConvert(BatchView batch, int entryBytesMax) {
+    private @Nullable ByteBuffer tryConvert(BatchView batch, int entryBytesMax) {
         try {
-            return batch.isKafkaEncoded() ? toProtobuf(batch, entryBytesMax) : batch.entry();
+            return needsConversion(batch) ? toProtobuf(batch, entryBytesMax) : batch.entry();
         } catch (CorruptBatchException | LinkageError | SnappyError e) {
             return null;
         }
     }
 
     private ByteBuffer convertFirst(BatchView batch) {
-        if (!batch.isKafkaEncoded()) {
+        if (!needsConversion(batch)) {
             checkFits(batch.sizeBytes());
             return batch.entry();
         }

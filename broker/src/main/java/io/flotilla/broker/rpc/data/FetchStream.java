@@ -67,9 +67,11 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     public void onMessage(FetchRequest request) {
         requests.onRequest();
         long nowNanos = path.clock().nanos();
-        BatchConversion conversion = request.getAcceptKafkaEncoding()
-                ? null
-                : new BatchConversion(request.getOffset(), api.bytesMax(request), FetchApi.batchBytesMax(request));
+        var conversion = new BatchConversion(
+                request.getOffset(),
+                api.bytesMax(request),
+                FetchApi.batchBytesMax(request),
+                request.getAcceptKafkaEncoding());
         PendingFetch fetch = new PendingFetch(request, received++, nowNanos, conversion);
         waiting.add(fetch);
         api.fetch(request, context, nowNanos, fetch);
@@ -96,7 +98,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     @Override
     public boolean mayBlock(BatchesResponse response) {
         if (!(response.batches() instanceof FileBackedBytes file)) {
-            return response.batches() instanceof ProtobufOnlyRegion || response.hasBatches();
+            return response.batches() instanceof ConvertedRegion || response.hasBatches();
         }
         int bytes = file.sizeBytes();
         boolean cheap = bytes <= INLINE_COPY_BYTES_MAX || (transport != null && transport.prefersFileRegion(bytes));
@@ -107,7 +109,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     @Override
     public BatchesResponse prepare(BatchesResponse response) {
         try {
-            if (response.batches() instanceof ProtobufOnlyRegion region) {
+            if (response.batches() instanceof ConvertedRegion region) {
                 region.prepare(path.events());
             } else if (response.batches() instanceof FileBackedBytes file) {
                 return new BatchesResponse(response.fields(), verifyUnlessRecent(file));
@@ -158,7 +160,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         return FetchResponse.newBuilder()
                 .setCorrelationId(correlationId)
                 .setHighWatermark(response.highWatermark())
-                .setLastStableOffset(response.highWatermark())
+                .setLastStableOffset(response.lastStableOffset())
                 .setLogStartOffset(response.logStart())
                 .setLeaderEpoch(response.leaderEpoch())
                 .build();
@@ -177,12 +179,11 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         private final boolean clientChecksCrcs;
         private final long number;
         private final long arrivedNanos;
-        /** Null if the client reads both encodings. */
-        private final @Nullable BatchConversion conversion;
+        private final BatchConversion conversion;
 
         private volatile @Nullable Cancellation cancellation;
 
-        PendingFetch(FetchRequest request, long number, long arrivedNanos, @Nullable BatchConversion conversion) {
+        PendingFetch(FetchRequest request, long number, long arrivedNanos, BatchConversion conversion) {
             this.conversion = conversion;
             this.correlationId = request.getCorrelationId();
             this.clientChecksCrcs = request.getClientChecksCrcs();
@@ -218,8 +219,10 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
             if (transport != null) {
                 transport.onSliceQueued(slice);
             }
-            if (conversion != null) {
-                return new ProtobufOnlyRegion(slice, conversion, memory);
+            if (!conversion.acceptsKafkaEncoding()
+                    || slice.mayHaveMarkers()
+                    || !slice.aborted().isEmpty()) {
+                return new ConvertedRegion(slice, conversion, memory);
             }
             return clientChecksCrcs ? new FileBackedBytes(stored, slice) : stored;
         }

@@ -58,7 +58,8 @@ public final class ReplicaMessages {
                 fetch.getLastEpoch(),
                 fetch.getLogStartOffset(),
                 fetch.getMaxBytes(),
-                Math.max(1, fetch.getMaxResponses()));
+                Math.max(1, fetch.getMaxResponses()),
+                fetch.getCleanedOffset());
     }
 
     public static ReplicaPosition position(PartitionId partition, ReplicaRequest params) {
@@ -76,7 +77,8 @@ public final class ReplicaMessages {
                     .setLastEpoch(fetch.lastEpoch())
                     .setLogStartOffset(fetch.logStart())
                     .setMaxBytes(fetch.maxBytes())
-                    .setMaxResponses(fetch.maxResponses()));
+                    .setMaxResponses(fetch.maxResponses())
+                    .setCleanedOffset(fetch.cleanedOffset()));
         } else if (params.type() instanceof ReplicaRequestType.EpochEndOf epoch) {
             position.setEpoch(ReplicaEpochQuestion.newBuilder().setAskedEpoch(epoch.requestedEpoch()));
         } else if (params.type() instanceof ReplicaRequestType.Report report) {
@@ -102,7 +104,8 @@ public final class ReplicaMessages {
                 .setLogStartOffset(header.logStart())
                 .setRound(header.round())
                 .setBatchesBytes(batchesBytes)
-                .setFetchContinues(header.fetchContinues());
+                .setFetchContinues(header.fetchContinues())
+                .setMarkerCleanupOffset(header.markerCleanupOffset());
         if (header.diverging() != null) {
             response.setDiverging(epochEnd(header.diverging()));
         }
@@ -138,7 +141,8 @@ public final class ReplicaMessages {
                 response.getProducerSnapshot().isEmpty()
                         ? null
                         : response.getProducerSnapshot().asReadOnlyByteBuffer(),
-                response.getFetchContinues());
+                response.getFetchContinues(),
+                response.getMarkerCleanupOffset());
     }
 
     private static io.flotilla.proto.internal.v1.EpochEnd epochEnd(EpochEnd end) {

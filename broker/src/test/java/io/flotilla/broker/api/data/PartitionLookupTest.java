@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.metadata.Cluster;
 import io.flotilla.broker.metadata.SimulatedLoop;
+import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.rpc.TwoBrokers;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.MetadataImage;
@@ -136,7 +137,6 @@ class PartitionLookupTest {
                 topic,
                 0,
                 loop.nanos() + 300_000_000L,
-                new FunctionCallback<>(
-                        partition -> replies.add(name), error -> replies.add(name + " " + error.code())));
+                ResultCallback.of(partition -> replies.add(name), error -> replies.add(name + " " + error.code())));
     }
 }

@@ -19,6 +19,7 @@ import io.flotilla.broker.metadata.MetadataStage;
 import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.rpc.InProcessBroker;
 import io.flotilla.broker.rpc.group.CoordinationService;
@@ -62,7 +63,8 @@ class GroupLagCollectorTest {
             new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
-            GroupQuota.unlimited());
+            GroupQuota.unlimited(),
+            new RecordingTransactionClient());
     private final MetadataStage stage = new MetadataStage(loop, shards, change -> image.set(0, change.after()));
     private final Leaders leaders = new Leaders();
     private final InProcessBroker internal = new InProcessBroker(

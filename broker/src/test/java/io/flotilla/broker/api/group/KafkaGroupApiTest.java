@@ -16,6 +16,7 @@ import io.flotilla.broker.group.classic.ClassicResponse;
 import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.FeatureRange;
@@ -39,7 +40,8 @@ class KafkaGroupApiTest {
                             GroupCoordinatorService.OFFSETS_TOPIC, () -> MetadataImage.EMPTY, broker -> "")),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
-            GroupQuota.unlimited());
+            GroupQuota.unlimited(),
+            new RecordingTransactionClient());
 
     @Test
     void classicJoinIsRejectedBelowItsFeatureLevel() {

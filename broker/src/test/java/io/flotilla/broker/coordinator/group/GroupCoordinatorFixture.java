@@ -16,6 +16,7 @@ import io.flotilla.broker.group.request.NamedTopic;
 import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -30,7 +31,11 @@ final class GroupCoordinatorFixture {
     final ScriptedLog log = broker.log;
     final GroupQuota quota = GroupQuota.unlimited();
     private final GroupCoordinatorService coordinator = new GroupCoordinatorService(
-            broker.ports(), GroupSettings.defaults(), List.of(new UniformAssignor()), quota);
+            broker.ports(),
+            GroupSettings.defaults(),
+            List.of(new UniformAssignor()),
+            quota,
+            new RecordingTransactionClient());
     private long connections;
 
     GroupCoordinatorFixture() {

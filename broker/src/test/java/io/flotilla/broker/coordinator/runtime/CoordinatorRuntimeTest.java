@@ -25,7 +25,7 @@ class CoordinatorRuntimeTest {
     private static final FlotillaError BELOW_MIN_ISR =
             FlotillaError.notApplied(ErrorCode.NOT_ENOUGH_REPLICAS, "too few replicas");
 
-    private final RuntimeFixture broker = new RuntimeFixture(new InternalTopic("__counters", "counter"));
+    private final RuntimeFixture broker = new RuntimeFixture(new InternalTopic("__counters", "counter", 0));
     private final ScriptedLog log = broker.log;
     private final List<Counters> instances = new ArrayList<>();
     private final CoordinatorRuntime<Counters> runtime = new CoordinatorRuntime<>(

@@ -15,7 +15,7 @@ class ShardErrorsTest {
         var stopped = FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "stopped");
 
         assertThat(new ShardErrors(new ShardId(
-                                new InternalTopic("__counters", "counter"),
+                                new InternalTopic("__counters", "counter", 0),
                                 new PartitionId(new TopicId(new UUID(1, 1)), 0),
                                 0))
                         .afterAppend(stopped)

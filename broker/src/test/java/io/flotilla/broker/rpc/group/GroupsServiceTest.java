@@ -20,6 +20,7 @@ import io.flotilla.broker.metadata.MetadataStage;
 import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import io.flotilla.broker.peer.GrpcControllerForwarder;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.registration.ActiveController;
@@ -91,7 +92,8 @@ class GroupsServiceTest {
             new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
-            GroupQuota.unlimited());
+            GroupQuota.unlimited(),
+            new RecordingTransactionClient());
     private final MetadataStage stage = new MetadataStage(loop, shards, change -> image.set(0, change.after()));
     private final InProcessBroker internal = new InProcessBroker(
             new CoordinationService(shards, new ReplicaAdmission(this::image, () -> 1)).bindService());

@@ -15,6 +15,7 @@ import io.flotilla.broker.group.request.JoinParams;
 import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.partition.request.RecordingTransactionClient;
 import io.flotilla.broker.rpc.FakeCall;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
@@ -50,7 +51,8 @@ class JoinStreamTest {
                                             broker -> "")),
                             GroupSettings.defaults(),
                             List.of(new UniformAssignor()),
-                            GroupQuota.unlimited()),
+                            GroupQuota.unlimited(),
+                            new RecordingTransactionClient()),
                     new JoinParams.Peer(1, "", ""),
                     Authorizer.DISABLED));
 

@@ -23,7 +23,7 @@ class ReplicaMessagesTest {
     void everyRequestTypeSurvivesARoundTrip() {
         for (ReplicaRequestType type : List.of(
                 new ReplicaRequestType.Fetch(9, 8, 7, 6, 5),
-                new ReplicaRequestType.Fetch(9, 8, 7, 6, 5, 4),
+                new ReplicaRequestType.Fetch(9, 8, 7, 6, 5, 4, 3),
                 new ReplicaRequestType.EpochEndOf(3),
                 new ReplicaRequestType.Report(12),
                 new ReplicaRequestType.CorruptionReport(0, 12),

@@ -120,7 +120,7 @@ final class ClassicConsumer extends KafkaMember {
         boolean late = !under.equals(plan);
         long sentNanos = nowNanos();
         client.call(
-                api -> api.commit(commit, CALLER),
+                api -> api.commit(commit, null, CALLER),
                 results -> {
                     fence.requireCurrent("a commit", under, sentNanos);
                     stepWithin(1_000);

@@ -162,6 +162,7 @@ public final class NodeWiring {
         if (env.settings().groupPartitions() > 0) {
             loops.add(new LoopDriver(process, made.groupLoop(), () -> {}));
         }
+        loops.add(new LoopDriver(process, made.transactionLoop(), () -> {}));
         List<ServerServiceDefinition> internal = new ArrayList<>(made.internalServices());
         if (env.settings().voters().contains(node.id())) {
             ControllerWiring voter = new ControllerWiring(env, process, random);

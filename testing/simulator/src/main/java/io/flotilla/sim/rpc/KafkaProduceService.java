@@ -75,6 +75,7 @@ public final class KafkaProduceService {
                             request,
                             KafkaBatch.wrap(batch, valid.uncompressedSize()),
                             new AppendRequest.KafkaOrigin(batch.remaining(), valid, () -> false),
+                            false,
                             caller,
                             path.clock().nanos(),
                             new Responder(call, request.getCorrelationId()));

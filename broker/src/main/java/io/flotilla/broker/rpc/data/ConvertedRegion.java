@@ -9,30 +9,31 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The batches of a fetch response for a client that reads only the protobuf encoding. While the response is queued it
- * holds just the slice; {@link #prepare} runs when the stream is ready for it, so a stalled stream holds at most one
- * converted response. Used by one thread at a time.
+ * The batches of a fetch response that may need a {@link BatchConversion}. While the response is queued it holds just
+ * the slice; {@link #prepare} runs when the stream is ready for it, so a stalled stream holds at most one converted
+ * response. Used by one thread at a time.
  */
-final class ProtobufOnlyRegion implements RegionBytes {
+final class ConvertedRegion implements RegionBytes {
     private final LogSlice slice;
     private final BatchConversion conversion;
     private final CallMemory memory;
     private RegionBytes prepared = RegionBytes.NONE;
     private int chargedBytes;
 
-    ProtobufOnlyRegion(LogSlice slice, BatchConversion conversion, CallMemory memory) {
+    ConvertedRegion(LogSlice slice, BatchConversion conversion, CallMemory memory) {
         this.slice = slice;
         this.conversion = conversion;
         this.memory = memory;
     }
 
     /**
-     * Verifies the batches, and converts them if any is Kafka-encoded. Blocks, so it must not run on an event loop.
-     * Throws what {@link VerifiedSlice#of} and {@link BatchConversion#convert} throw.
+     * Verifies the batches, and converts them if any must change. Blocks, so it must not run on an event loop. Throws
+     * what {@link VerifiedSlice#of} and {@link BatchConversion#convert} throw.
      */
     void prepare(RequestEvents events) {
         VerifiedSlice verified = VerifiedSlice.of(slice);
-        if (!verified.hasKafkaBatches()) {
+        boolean converts = verified.hasKafkaBatches() && !conversion.acceptsKafkaEncoding();
+        if (!converts && !verified.hasMarkers() && slice.aborted().isEmpty()) {
             conversion.checkFits(verified.sizeBytes());
             prepared = verified;
             return;

@@ -1,0 +1,126 @@
+package io.flotilla.broker.api.transaction;
+
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.partition.loop.Loop;
+import io.flotilla.broker.partition.loop.LoopMember;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.partition.request.TransactionClient;
+import io.flotilla.broker.peer.TransactionPeers;
+import io.flotilla.broker.transaction.Enlistment;
+import io.flotilla.broker.transaction.OpenWrites;
+import io.flotilla.broker.transaction.Participants;
+import io.flotilla.broker.transaction.ProducerIdAndEpoch;
+import io.flotilla.broker.transaction.TransactionSerde;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.TransactionalProducerIds;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.proto.internal.v1.EnlistRequest;
+import io.flotilla.proto.internal.v1.ResolveRequest;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Sends a participant's requests to transaction coordinators. Enlistments of one producer that arrive in the same loop
+ * iteration share a request, and so one record. Thread-safe.
+ */
+public final class CoordinatorClient implements TransactionClient, LoopMember {
+    private final TransactionPeers peers;
+    private final CoordinatorLocator locator;
+    private final Supplier<MetadataImage> image;
+    private final Loop loop;
+    /** Loop thread only. */
+    private final Map<Key, Batch> unsent = new LinkedHashMap<>();
+
+    private record Key(String transactionalId, ProducerIdAndEpoch producer) {}
+
+    private static final class Batch {
+        final List<ResultCallback<Long>> callbacks = new ArrayList<>();
+        Participants participants = Participants.NONE;
+    }
+
+    /** @param image the applied metadata */
+    public CoordinatorClient(
+            TransactionPeers peers, CoordinatorLocator locator, Supplier<MetadataImage> image, Loop loop) {
+        this.peers = peers;
+        this.locator = locator;
+        this.image = image;
+        this.loop = loop;
+    }
+
+    @Override
+    public void enlist(Enlistment request, ResultCallback<Long> callback) {
+        if (request.verifyOnly()) { // alone, or one partition that the client did not add would fail the others
+            send(request, List.of(callback));
+            return;
+        }
+        loop.execute(() -> {
+            Batch batch =
+                    unsent.computeIfAbsent(new Key(request.transactionalId(), request.producer()), key -> new Batch());
+            batch.participants = batch.participants.plus(request.participants());
+            batch.callbacks.add(callback);
+            loop.markDirty(this);
+        });
+    }
+
+    @Override
+    public void afterIteration(long nowNanos) {
+        unsent.forEach((key, batch) -> send(
+                new Enlistment(key.transactionalId(), key.producer(), batch.participants, false), batch.callbacks));
+        unsent.clear();
+    }
+
+    @Override
+    public boolean onTick(long nowNanos) {
+        return false;
+    }
+
+    private void send(Enlistment request, List<ResultCallback<Long>> callbacks) {
+        Consumer<FlotillaError> onFailure = error -> callbacks.forEach(callback -> callback.onFailure(error));
+        String id = request.transactionalId();
+        Optional<Integer> coordinator = leader(locator.locate(id));
+        if (coordinator.isEmpty()) {
+            onFailure.accept(locator.notCoordinator(id));
+            return;
+        }
+        peers.enlist(
+                coordinator.get(),
+                EnlistRequest.newBuilder()
+                        .setProducer(TransactionSerde.message(id, request.producer()))
+                        .setParticipants(TransactionSerde.message(request.participants()))
+                        .setVerifyOnly(request.verifyOnly())
+                        .setRevision(image.get().revision()),
+                ResultCallback.of(
+                        response -> callbacks.forEach(callback -> callback.onResult(response.getTransactionNumber())),
+                        onFailure));
+    }
+
+    @Override
+    public void resolve(OpenWrites writes, ResultCallback<Boolean> callback) {
+        int partition = TransactionalProducerIds.partitionOf(writes.producer().id());
+        Optional<Integer> coordinator = leader(locator.locatePartition(partition));
+        if (coordinator.isEmpty()) {
+            callback.onFailure(locator.notCoordinatorOf(partition));
+            return;
+        }
+        peers.resolve(
+                coordinator.get(),
+                ResolveRequest.newBuilder()
+                        .setProducer(TransactionSerde.message(writes.producer()))
+                        .setTransactionNumber(writes.number())
+                        .setParticipants(TransactionSerde.message(writes.participant()))
+                        .setRevision(image.get().revision()),
+                ResultCallback.of(response -> callback.onResult(response.getAbort()), callback::onFailure));
+    }
+
+    static Optional<Integer> leader(Optional<CoordinatorLocator.Location> location) {
+        return location.map(CoordinatorLocator.Location::state)
+                .filter(PartitionState::hasLeader)
+                .map(PartitionState::leader);
+    }
+}

@@ -1,0 +1,92 @@
+package io.flotilla.broker.api.transaction;
+
+import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.transaction.Enlistment;
+import io.flotilla.broker.transaction.Participants;
+import io.flotilla.broker.transaction.ProducerIdAndEpoch;
+import io.flotilla.broker.transaction.TransactionCore;
+import io.flotilla.broker.transaction.TransactionErrors;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * The transaction requests of Kafka's clients. This broker must be the id's coordinator. Futures fail with a
+ * FlotillaException. Thread-safe; never blocks.
+ */
+public final class KafkaTransactionApi {
+    private final TransactionCoordinatorService coordinator;
+    private final TransactionRouter router;
+    private final InternalTopicCreator offsetsTopic;
+    private final Authorizer authorizer;
+
+    public KafkaTransactionApi(
+            TransactionCoordinatorService coordinator,
+            TransactionRouter router,
+            InternalTopicCreator offsetsTopic,
+            Authorizer authorizer) {
+        this.coordinator = coordinator;
+        this.router = router;
+        this.offsetsTopic = offsetsTopic;
+        this.authorizer = authorizer;
+    }
+
+    /** Returns the coordinator's broker id. Served by any broker; needs DESCRIBE on the id. */
+    public CompletableFuture<Integer> findCoordinator(String id, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller, AclOperation.DESCRIBE, Resource.transactionalId(id), () -> router.findCoordinator(id));
+    }
+
+    /** @param expected see {@link TransactionCore#init} */
+    public CompletableFuture<ProducerIdAndEpoch> init(
+            String id, int timeoutMs, ProducerIdAndEpoch expected, CallContext caller) {
+        return write(id, caller, reply -> coordinator.init(id, timeoutMs, expected, reply));
+    }
+
+    /** The caller has checked that the partitions exist at the revision, and that the client may write to them. */
+    public CompletableFuture<Long> addPartitions(
+            String id, ProducerIdAndEpoch producer, List<PartitionId> partitions, long revision, CallContext caller) {
+        var request = new Enlistment(id, producer, Participants.ofPartitions(partitions), false);
+        return write(id, caller, reply -> coordinator.add(request, revision, reply));
+    }
+
+    /** Needs READ on the group. Creates __consumer_offsets, without which the group's marker could not be written. */
+    public CompletableFuture<Long> addGroup(String id, ProducerIdAndEpoch producer, String group, CallContext caller) {
+        var request = new Enlistment(id, producer, Participants.ofGroup(group), false);
+        return authorizer.ifAllowed(
+                caller,
+                AclOperation.WRITE,
+                Resource.transactionalId(id),
+                () -> authorizer.ifAllowed(
+                        caller,
+                        AclOperation.READ,
+                        Resource.group(group),
+                        () -> offsetsTopic
+                                .ensureExists()
+                                .thenCompose(image -> write(
+                                        id, caller, reply -> coordinator.add(request, image.revision(), reply)))));
+    }
+
+    public CompletableFuture<ProducerIdAndEpoch> end(TransactionCore.End request, CallContext caller) {
+        return write(request.id(), caller, reply -> coordinator.end(request, reply));
+    }
+
+    private <R> CompletableFuture<R> write(String id, CallContext caller, Consumer<ResultCallback<R>> request) {
+        return authorizer.ifAllowed(
+                caller,
+                AclOperation.WRITE,
+                Resource.transactionalId(id),
+                () -> TransactionErrors.checkFeatureLevel(router.locator().featureLevel())
+                        .or(() -> TransactionErrors.checkId(id))
+                        .map(error -> CompletableFuture.<R>failedFuture(error.exception()))
+                        .orElseGet(() -> CallbackFuture.of(request)));
+    }
+}

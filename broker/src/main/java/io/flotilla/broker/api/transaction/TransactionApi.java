@@ -1,0 +1,74 @@
+package io.flotilla.broker.api.transaction;
+
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.proto.internal.v1.ForwardTransactionRequest;
+import io.flotilla.proto.internal.v1.ForwardTransactionResponse;
+import io.flotilla.proto.internal.v1.TransactSequence;
+import io.flotilla.proto.v1.EndTransactionRequest;
+import io.flotilla.proto.v1.EndTransactionResponse;
+import io.flotilla.proto.v1.InitTransactionsRequest;
+import io.flotilla.proto.v1.InitTransactionsResponse;
+import io.flotilla.proto.v1.TransactionalProducer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The transaction requests of gRPC clients, which any broker forwards to the coordinator. Each needs WRITE on the
+ * transactional id. Futures fail with a FlotillaException. Thread-safe; never blocks.
+ */
+public final class TransactionApi {
+    private final TransactionRouter router;
+    private final Authorizer authorizer;
+
+    public TransactionApi(TransactionRouter router, Authorizer authorizer) {
+        this.router = router;
+        this.authorizer = authorizer;
+    }
+
+    public CompletionStage<InitTransactionsResponse> init(InitTransactionsRequest request, CallContext caller) {
+        String id = request.getTransactionalId();
+        return forward(id, ForwardTransactionRequest.newBuilder().setInit(request), caller)
+                .thenApply(response -> InitTransactionsResponse.newBuilder()
+                        .setProducer(response.getProducer())
+                        .setCoordinatorEndpoint(router.endpointOf(id))
+                        .build());
+    }
+
+    public CompletionStage<EndTransactionResponse> end(EndTransactionRequest request, CallContext caller) {
+        String id = request.getProducer().getTransactionalId();
+        return forward(id, ForwardTransactionRequest.newBuilder().setEnd(request), caller)
+                .thenApply(response -> EndTransactionResponse.newBuilder()
+                        .setProducer(response.getProducer())
+                        .setCoordinatorEndpoint(router.endpointOf(id))
+                        .build());
+    }
+
+    /** Starts an attempt of a Transact request, and aborts any earlier attempt. Empty if the request has committed. */
+    public CompletableFuture<Optional<TransactionalProducer>> beginAttempt(
+            InitTransactionsRequest request, TransactSequence sequence, CallContext caller) {
+        return forward(
+                        request.getTransactionalId(),
+                        ForwardTransactionRequest.newBuilder().setInit(request).setSequence(sequence),
+                        caller)
+                .thenApply(response -> response.hasProducer() ? Optional.of(response.getProducer()) : Optional.empty());
+    }
+
+    /** Commits or aborts an attempt that {@link #beginAttempt} started. */
+    public CompletableFuture<?> endAttempt(
+            EndTransactionRequest request, TransactSequence sequence, CallContext caller) {
+        return forward(
+                request.getProducer().getTransactionalId(),
+                ForwardTransactionRequest.newBuilder().setEnd(request).setSequence(sequence),
+                caller);
+    }
+
+    private CompletableFuture<ForwardTransactionResponse> forward(
+            String id, ForwardTransactionRequest.Builder request, CallContext caller) {
+        return authorizer.ifAllowed(
+                caller, AclOperation.WRITE, Resource.transactionalId(id), () -> router.forward(id, request));
+    }
+}

@@ -1,0 +1,115 @@
+package io.flotilla.broker.coordinator.transaction;
+
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.metadata.Backoff;
+import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.peer.TransactionPeers;
+import io.flotilla.broker.transaction.EndedTransaction;
+import io.flotilla.broker.transaction.Participants;
+import io.flotilla.broker.transaction.TransactionSerde;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.proto.internal.v1.WriteMarkersRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+
+/** Sends the markers of ended transactions to their participants, and retries until all are committed. Thread-safe. */
+public final class MarkerSender {
+    private static final Backoff BACKOFF = new Backoff(20_000_000L, 1_000_000_000L, 0);
+    private static final int DELETED = Integer.MIN_VALUE;
+
+    private final TransactionPeers peers;
+    private final Supplier<MetadataImage> image;
+    private final CoordinatorLocator groups;
+    private final ControlLoop timers;
+
+    /**
+     * @param image the applied metadata
+     * @param groups finds group coordinators
+     */
+    public MarkerSender(
+            TransactionPeers peers, Supplier<MetadataImage> image, CoordinatorLocator groups, ControlLoop timers) {
+        this.peers = peers;
+        this.image = image;
+        this.groups = groups;
+        this.timers = timers;
+    }
+
+    /**
+     * @param wanted retries stop once it returns false
+     * @param onCommitted runs on any thread
+     */
+    void send(EndedTransaction ended, int coordinatorEpoch, BooleanSupplier wanted, Runnable onCommitted) {
+        new Delivery(ended, coordinatorEpoch, wanted, onCommitted)
+                .send(ended.transaction().participants(), BACKOFF);
+    }
+
+    private final class Delivery {
+        private final EndedTransaction ended;
+        private final int coordinatorEpoch;
+        private final BooleanSupplier wanted;
+        private final Runnable onCommitted;
+        private final AtomicInteger missing;
+
+        Delivery(EndedTransaction ended, int coordinatorEpoch, BooleanSupplier wanted, Runnable onCommitted) {
+            this.ended = ended;
+            this.coordinatorEpoch = coordinatorEpoch;
+            this.wanted = wanted;
+            this.onCommitted = onCommitted;
+            this.missing = new AtomicInteger(ended.transaction().participants().size());
+        }
+
+        void send(Participants participants, Backoff backoff) {
+            MetadataImage now = image.get();
+            Map<Integer, Participants> byBroker = new TreeMap<>();
+            for (PartitionId partition : participants.partitions()) {
+                byBroker.merge(
+                        leaderOf(partition, now), Participants.ofPartitions(List.of(partition)), Participants::plus);
+            }
+            for (String group : participants.groups()) {
+                int leader = groups.locate(group)
+                        .map(location -> location.state().leader())
+                        .orElse(PartitionState.NO_LEADER);
+                byBroker.merge(leader, Participants.ofGroup(group), Participants::plus);
+            }
+            byBroker.forEach((broker, some) -> send(broker, some, backoff));
+        }
+
+        /** A partition that is missing from older metadata than the transaction's may be new instead of deleted. */
+        private int leaderOf(PartitionId partition, MetadataImage now) {
+            return now.topics()
+                    .partition(partition)
+                    .map(PartitionState::leader)
+                    .orElse(now.revision() >= ended.transaction().revision() ? DELETED : PartitionState.NO_LEADER);
+        }
+
+        private void send(int broker, Participants some, Backoff backoff) {
+            if (broker == DELETED || broker == PartitionState.NO_LEADER) {
+                onResponse(some, broker == DELETED ? Participants.NONE : some, backoff);
+                return;
+            }
+            peers.writeMarkers(
+                    broker,
+                    WriteMarkersRequest.newBuilder()
+                            .setEnded(TransactionSerde.message(ended.withParticipants(some)))
+                            .setCoordinatorEpoch(coordinatorEpoch),
+                    ResultCallback.of(
+                            response -> onResponse(some, TransactionSerde.participants(response.getFailed()), backoff),
+                            error -> onResponse(some, some, backoff)));
+        }
+
+        private void onResponse(Participants sent, Participants failed, Backoff backoff) {
+            if (missing.addAndGet(failed.size() - sent.size()) == 0) {
+                onCommitted.run();
+            } else if (!failed.isEmpty() && wanted.getAsBoolean()) {
+                timers.after(backoff.waitNanos(), () -> send(failed, backoff.afterFailure()));
+            }
+        }
+    }
+}

@@ -1,0 +1,238 @@
+package io.flotilla.broker.coordinator.transaction;
+
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
+import io.flotilla.broker.coordinator.runtime.InternalTopic;
+import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.metadata.MetadataChange;
+import io.flotilla.broker.metadata.MetadataListener;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.transaction.EndedTransaction;
+import io.flotilla.broker.transaction.Enlistment;
+import io.flotilla.broker.transaction.OpenWrites;
+import io.flotilla.broker.transaction.ProducerIdAndEpoch;
+import io.flotilla.broker.transaction.TransactionCore;
+import io.flotilla.broker.transaction.TransactionDecision;
+import io.flotilla.broker.transaction.TransactionQuota;
+import io.flotilla.broker.transaction.TransactionSettings;
+import io.flotilla.broker.transaction.TransactionalIdState;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.TransactionalProducerIds;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.proto.internal.v1.TransactSequence;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Coordinates the transactional ids of the __transaction_state partitions that this broker leads, on a
+ * {@link CoordinatorRuntime}. Checks no ACLs. Any thread may call it; callbacks run on any thread.
+ */
+public final class TransactionCoordinatorService implements MetadataListener {
+    public static final InternalTopic STATE_TOPIC =
+            new InternalTopic(InternalTopics.TRANSACTION_STATE, "transaction", FeatureRange.TRANSACTIONS);
+
+    private static final long NO_ID = -1;
+    private static final long ID_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private final CoordinatorRuntime<TransactionStateMachine> runtime;
+    private final CoordinatorLocator locator;
+    private final Dependencies dependencies;
+
+    /** @param producerIds allocates ids from the controller; cancel a result to stop waiting */
+    public record Dependencies(
+            MarkerSender markers, Supplier<CompletableFuture<Long>> producerIds, ControlLoop timers) {}
+
+    public TransactionCoordinatorService(
+            CoordinatorRuntime.Ports ports,
+            Dependencies dependencies,
+            TransactionSettings settings,
+            TransactionQuota quota) {
+        this.locator = ports.locator();
+        this.dependencies = dependencies;
+        this.runtime = new CoordinatorRuntime<>(
+                ports,
+                () -> new TransactionStateMachine(
+                        new TransactionCore(settings, quota), ports.clock(), this::sendMarkers),
+                change -> false);
+    }
+
+    @Override
+    public void onChange(MetadataChange change) {
+        runtime.onChange(change);
+    }
+
+    /** See {@link CoordinatorRuntime#stop}. */
+    public void stop(Runnable onStopped) {
+        runtime.stop(onStopped);
+    }
+
+    /** See {@link TransactionCore#init}. Waits for the markers of a transaction that it aborts. */
+    public void init(
+            String id, int timeoutMs, ProducerIdAndEpoch expected, ResultCallback<ProducerIdAndEpoch> callback) {
+        withSpareId(
+                id,
+                callback,
+                spareId -> submit(id, (core, now) -> core.init(id, timeoutMs, expected, spareId, now), callback));
+    }
+
+    /** See {@link TransactionCore#beginAttempt}. */
+    public void beginAttempt(
+            String id, int timeoutMs, TransactSequence sequence, ResultCallback<ProducerIdAndEpoch> callback) {
+        withSpareId(
+                id,
+                callback,
+                spareId ->
+                        submit(id, (core, now) -> core.beginAttempt(id, timeoutMs, sequence, spareId, now), callback));
+    }
+
+    /** See {@link TransactionCore#end}. Responds once the outcome is committed, before the markers are. */
+    public void end(TransactionCore.End request, ResultCallback<ProducerIdAndEpoch> callback) {
+        LongConsumer end =
+                spareId -> submitAfterMarkers(request.id(), (core, now) -> core.end(request, spareId, now), callback);
+        if (request.producer().isExhausted()) {
+            withSpareId(request.id(), callback, end);
+        } else {
+            end.accept(NO_ID);
+        }
+    }
+
+    /** A client's AddPartitionsToTxn or AddOffsetsToTxn; see {@link TransactionCore#enlist}. */
+    public void add(Enlistment request, long revision, ResultCallback<Long> callback) {
+        submitAfterMarkers(request.transactionalId(), (core, now) -> core.enlist(request, revision, now), callback);
+    }
+
+    /** A participant's request before its first write; see {@link TransactionCore#enlist}. */
+    public void enlist(Enlistment request, long revision, ResultCallback<Long> callback) {
+        String id = request.transactionalId();
+        BiFunction<TransactionCore, EventTime, TransactionDecision<Long>> operation =
+                (core, now) -> core.enlist(request, revision, now);
+        withState(id, callback, (shard, state) -> {
+            if (state.core.isEnlisted(request)) {
+                // A deposed coordinator may respond: the participant rejects the number of a transaction that has
+                // ended.
+                shard.submitUnchecked(loaded -> loaded.run(operation), callback);
+            } else {
+                afterMarkers(shard, state, id, operation, callback);
+            }
+        });
+    }
+
+    /** See {@link TransactionCore#resolve}. */
+    public void resolve(OpenWrites writes, long revision, ResultCallback<Boolean> callback) {
+        runtime.withPartition(
+                TransactionalProducerIds.partitionOf(writes.producer().id()),
+                shard -> shard.submit(state -> state.run((core, now) -> core.resolve(writes, revision, now)), callback),
+                callback::onFailure);
+    }
+
+    public void describe(String id, ResultCallback<TransactionalIdState> callback) {
+        submit(id, (core, now) -> core.describe(id), callback);
+    }
+
+    /** Lists the ids that this broker coordinates, with the errors of the shards that could not respond. */
+    public void list(BiConsumer<List<TransactionalIdState>, List<FlotillaError>> onComplete) {
+        runtime.submitToAll(
+                state -> state.run((core, now) -> core.list()),
+                onComplete,
+                error -> onComplete.accept(List.of(), List.of(error)));
+    }
+
+    private void withSpareId(String id, ResultCallback<?> callback, LongConsumer request) {
+        CoordinatorLocator.Location location = locator.locate(id).orElse(null);
+        if (location == null) {
+            callback.onFailure(locator.notCoordinator(id));
+            return;
+        }
+        CompletableFuture<Long> allocation = dependencies.producerIds().get();
+        ControlLoop.Timer timer = dependencies.timers().after(ID_WAIT_NANOS, () -> allocation.cancel(false));
+        var unused = allocation.whenComplete((allocated, failure) -> {
+            timer.cancel();
+            if (failure == null) {
+                request.accept(TransactionalProducerIds.of(allocated, location.partition()));
+            } else {
+                callback.onFailure(FlotillaError.notApplied(
+                        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+                        "the controller has not allocated a producer id in time; retry"));
+            }
+        });
+    }
+
+    private void withState(
+            String id,
+            ResultCallback<?> callback,
+            BiConsumer<CoordinatorShard<TransactionStateMachine>, TransactionStateMachine> request) {
+        runtime.withShard(
+                id,
+                shard -> shard.ifLoaded(state -> request.accept(shard, state), callback::onFailure),
+                callback::onFailure);
+    }
+
+    /** Runs an operation, and repeats it after the markers if it fails with CONCURRENT_TRANSACTIONS. */
+    private <R> void submit(
+            String id,
+            BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation,
+            ResultCallback<R> callback) {
+        runtime.submit(id, state -> state.run(operation), retrying(id, operation, callback));
+    }
+
+    private <R> ResultCallback<R> retrying(
+            String id,
+            BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation,
+            ResultCallback<R> callback) {
+        return ResultCallback.of(callback::onResult, error -> {
+            if (error.code() == ErrorCode.CONCURRENT_TRANSACTIONS) {
+                submitAfterMarkers(id, operation, callback);
+            } else {
+                callback.onFailure(error);
+            }
+        });
+    }
+
+    private <R> void submitAfterMarkers(
+            String id,
+            BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation,
+            ResultCallback<R> callback) {
+        withState(id, callback, (shard, state) -> afterMarkers(shard, state, id, operation, callback));
+    }
+
+    private <R> void afterMarkers(
+            CoordinatorShard<TransactionStateMachine> shard,
+            TransactionStateMachine state,
+            String id,
+            BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation,
+            ResultCallback<R> callback) {
+        state.afterMarkers(
+                id,
+                () -> shard.submit(loaded -> loaded.run(operation), retrying(id, operation, callback)),
+                callback::onFailure);
+        shard.onDeadlineChanged();
+    }
+
+    private void sendMarkers(String id, EndedTransaction ended, BooleanSupplier wanted) {
+        int coordinatorEpoch = locator.locate(id)
+                .map(location -> location.state().leaderEpoch())
+                .orElse(0);
+        dependencies
+                .markers()
+                .send(
+                        ended,
+                        coordinatorEpoch,
+                        wanted,
+                        () -> runtime.notifyShard(id, shard -> {
+                            shard.submitUnchecked(
+                                    state -> state.run((core, now) -> core.onMarkersCommitted(id, ended)),
+                                    ResultCallback.of(completed -> {}, error -> {}));
+                            shard.ifLoaded(state -> state.unpark(id));
+                        }));
+    }
+}

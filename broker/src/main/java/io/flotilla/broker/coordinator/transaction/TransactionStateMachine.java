@@ -1,0 +1,154 @@
+package io.flotilla.broker.coordinator.transaction;
+
+import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
+import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
+import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.transaction.EndedTransaction;
+import io.flotilla.broker.transaction.TransactionCore;
+import io.flotilla.broker.transaction.TransactionDecision;
+import io.flotilla.broker.transaction.TransactionErrors;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.time.Clock;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The transactional ids of one __transaction_state partition, with the requests that wait for their markers. Converts
+ * each decision of {@link TransactionCore} into a result for the runtime. Loop thread only.
+ */
+final class TransactionStateMachine implements CoordinatorStateMachine {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionStateMachine.class);
+    /** After this wait a request fails with CONCURRENT_TRANSACTIONS, which clients retry. */
+    private static final long PARK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int PARKED_PER_ID_MAX = 1_000;
+
+    final TransactionCore core;
+    private final Clock clock;
+    private final Markers markers;
+    /** By transactional id, in the order of their deadlines. */
+    private final Map<String, Parked> parked = new LinkedHashMap<>();
+
+    private volatile boolean unloaded;
+
+    /** Starts sending the markers of a committed decision. */
+    interface Markers {
+        void send(String id, EndedTransaction ended, BooleanSupplier wanted);
+    }
+
+    private record Request(Runnable retry, Consumer<FlotillaError> onFailure) {}
+
+    private record Parked(long deadlineNanos, List<Request> requests) {}
+
+    TransactionStateMachine(TransactionCore core, Clock clock, Markers markers) {
+        this.core = core;
+        this.clock = clock;
+        this.markers = markers;
+    }
+
+    <R> CoordinatorResult<R> run(BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation) {
+        TransactionDecision<R> decision =
+                operation.apply(core, new EventTime(clock.nanos(), clock.wallMs(), clock.expiryMs()));
+        return new CoordinatorResult<>(decision.records(), callback -> {
+            decision.ended().forEach((id, ended) -> markers.send(id, ended, () -> !unloaded));
+            if (decision.error() != null) {
+                callback.onFailure(decision.error());
+            } else {
+                callback.onResult(Objects.requireNonNull(decision.value()));
+            }
+        });
+    }
+
+    /** Runs the request now, or once the id's previous transaction needs no more markers. */
+    void afterMarkers(String id, Runnable request, Consumer<FlotillaError> onFailure) {
+        if (!core.needsMarkers(id)) {
+            request.run();
+            return;
+        }
+        Parked waiting =
+                parked.computeIfAbsent(id, absent -> new Parked(clock.nanos() + PARK_NANOS, new ArrayList<>()));
+        if (waiting.requests().size() < PARKED_PER_ID_MAX) {
+            waiting.requests().add(new Request(request, onFailure));
+        } else {
+            onFailure.accept(TransactionErrors.concurrent(id));
+        }
+    }
+
+    /** Runs the id's parked requests, unless it needs markers again. */
+    void unpark(String id) {
+        Parked waiting = parked.remove(id);
+        if (waiting != null) {
+            waiting.requests().forEach(request -> afterMarkers(id, request.retry(), request.onFailure()));
+        }
+    }
+
+    @Override
+    public void replay(long offset, CoordinatorRecord record) {
+        core.replay(record);
+    }
+
+    @Override
+    public CoordinatorResult<?> onLoaded(MetadataImage image) {
+        return run(TransactionCore::loaded);
+    }
+
+    @Override
+    public CoordinatorResult<?> onMetadata(MetadataImage image) {
+        return CoordinatorResult.of(List.of(), image);
+    }
+
+    @Override
+    public long nextDeadlineNanos() {
+        long parkedNanos = parked.isEmpty()
+                ? Long.MAX_VALUE
+                : parked.values().iterator().next().deadlineNanos();
+        return Math.min(parkedNanos, core.nextDeadlineNanos());
+    }
+
+    @Override
+    public CoordinatorResult<?> tick() {
+        while (!parked.isEmpty()) {
+            Map.Entry<String, Parked> first = parked.entrySet().iterator().next();
+            if (clock.nanos() - first.getValue().deadlineNanos() < 0) {
+                break;
+            }
+            parked.remove(first.getKey());
+            fail(first.getValue(), TransactionErrors.concurrent(first.getKey()));
+        }
+        return run((same, now) -> {
+            TransactionDecision<Integer> decision = same.tick(now);
+            decision.ended()
+                    .keySet()
+                    .forEach(id -> LOG.info("Aborting the transaction of transactional id '{}': it has timed out", id));
+            return decision;
+        });
+    }
+
+    private static void fail(Parked waiting, FlotillaError error) {
+        waiting.requests().forEach(request -> request.onFailure().accept(error));
+    }
+
+    @Override
+    public void onUnloaded(FlotillaError reason) {
+        unloaded = true;
+        core.release();
+        parked.values().forEach(waiting -> fail(waiting, reason));
+        parked.clear();
+    }
+
+    @Override
+    public int keyCount() {
+        return core.size();
+    }
+}

@@ -1,0 +1,18 @@
+package io.flotilla.broker.partition.request;
+
+import io.flotilla.broker.transaction.Enlistment;
+import io.flotilla.broker.transaction.OpenWrites;
+
+/**
+ * A participant's calls to transaction coordinators, without retries. Thread-safe; never blocks. Callbacks run on any
+ * thread.
+ */
+public interface TransactionClient {
+    /**
+     * The result is the transaction's number, once the coordinator's record lists the participants and is committed.
+     */
+    void enlist(Enlistment request, ResultCallback<Long> callback);
+
+    /** The result is true if the writes must be aborted, and false if the coordinator will send a marker. */
+    void resolve(OpenWrites writes, ResultCallback<Boolean> callback);
+}

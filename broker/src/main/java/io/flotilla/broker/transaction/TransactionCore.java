@@ -1,0 +1,400 @@
+package io.flotilla.broker.transaction;
+
+import io.flotilla.broker.group.EventTime;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.proto.internal.v1.TransactSequence;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state machine for all transactional ids of one __transaction_state partition (KIP-98, KIP-890). Call
+ * {@link #replay} for every record of the log, then {@link #loaded}, then pass inputs with non-decreasing times, and
+ * finally {@link #release}. One thread.
+ *
+ * <p>An input that must wait for the markers of the id's previous transaction fails with CONCURRENT_TRANSACTIONS. A
+ * {@code spareId} is an unused producer id of this partition, for a new transactional id or an exhausted epoch.
+ */
+public final class TransactionCore {
+    private static final int RECORDS_PER_TICK_MAX = 1_000;
+    private static final long EXPIRATION_CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** How long a timeout is postponed while the previous transaction still needs markers. */
+    private static final long BLOCKED_TIMEOUT_MS = 1_000;
+
+    private final TransactionSettings settings;
+    private final TransactionQuota quota;
+    private final TransactionalIds ids;
+    private final TransactionTimeouts timeouts = new TransactionTimeouts();
+
+    /** The ids whose current epoch no producer has been given. Not stored: after a load, every epoch counts as used. */
+    private final Set<String> unusedEpochs = new TreeSet<>();
+
+    private long expirationCheckNanos;
+
+    /** @param quota shared by all cores of a broker */
+    public TransactionCore(TransactionSettings settings, TransactionQuota quota) {
+        this.settings = settings;
+        this.quota = quota;
+        this.ids = new TransactionalIds(quota);
+    }
+
+    /** @throws IllegalArgumentException if the record is not a transactional id's */
+    public void replay(CoordinatorRecord record) {
+        String id = new String(record.key(), StandardCharsets.UTF_8);
+        byte[] value = record.value();
+        ids.apply(id, value == null ? null : TransactionSerde.decode(id, value));
+    }
+
+    /** Ends the replay, resends missing markers, and returns the number of ids. */
+    public TransactionDecision<Integer> loaded(EventTime now) {
+        for (TransactionalIdState state : ids.all()) {
+            ids.sendMarkers(state);
+            if (state.ongoing() != null) {
+                long elapsedMs = Math.max(0, now.expiryMs() - state.ongoing().startMs());
+                timeouts.start(state.id(), now.nanos(), Math.max(0, state.timeoutMs() - elapsedMs));
+            }
+        }
+        expirationCheckNanos = now.nanos() + EXPIRATION_CHECK_NANOS;
+        return ids.accept(ids.size());
+    }
+
+    // ---- producers -----------------------------------------------------------------------------------------------
+
+    /**
+     * InitProducerId: returns the next epoch. If a transaction is ongoing, aborts it and fails with
+     * CONCURRENT_TRANSACTIONS instead.
+     *
+     * @param expected the caller's current epoch if it only wants a bump (KIP-360); otherwise NONE
+     */
+    public TransactionDecision<ProducerIdAndEpoch> init(
+            String id, int timeoutMs, ProducerIdAndEpoch expected, long spareId, EventTime now) {
+        Optional<FlotillaError> invalid = TransactionErrors.checkInit(id, timeoutMs, settings);
+        TransactionalIdState state = ids.get(id);
+        if (invalid.isPresent()) {
+            return ids.reject(invalid.get());
+        } else if (state == null) {
+            return create(id, timeoutMs, spareId, now)
+                    .<TransactionDecision<ProducerIdAndEpoch>>map(ids::reject)
+                    .orElseGet(() -> ids.accept(new ProducerIdAndEpoch(spareId, 0)));
+        }
+        boolean bumps = expected.equals(ProducerIdAndEpoch.NONE) || expected.equals(state.producer());
+        if (!bumps && (!expected.equals(state.previous()) || state.ongoing() != null)) {
+            return ids.reject(TransactionErrors.fenced(state, expected));
+        } else if (state.needsMarkers() || state.ongoing() != null) {
+            abortIfPossible(state, now);
+            return ids.reject(TransactionErrors.concurrent(id));
+        }
+        TransactionalIdState next = state;
+        if (bumps || state.producer().epoch() > ProducerIdAndEpoch.EPOCH_MAX) {
+            next = state.withProducer(nextEpoch(state.producer(), spareId), expected);
+        }
+        if (next.isEpochFresh()) {
+            next = next.withTransactions(next.nextNumber(), null, null);
+        }
+        write(next.updated(timeoutMs, now.wallMs()));
+        return ids.accept(next.producer());
+    }
+
+    /**
+     * Starts an attempt of a Transact request, in an epoch that no other attempt has had. Returns NONE if the request
+     * has already committed. Aborts an earlier attempt as {@link #init} does.
+     */
+    public TransactionDecision<ProducerIdAndEpoch> beginAttempt(
+            String id, int timeoutMs, TransactSequence sequence, long spareId, EventTime now) {
+        TransactionalIdState state = ids.get(id);
+        if (state == null
+                || TransactionErrors.checkInit(id, timeoutMs, settings).isPresent()) {
+            return init(id, timeoutMs, ProducerIdAndEpoch.NONE, spareId, now);
+        }
+        TransactSequence committed = state.sequence();
+        if (committed != null && sequence.getSequence() <= committed.getSequence()) {
+            return TransactionErrors.checkRetry(id, sequence, committed)
+                    .<TransactionDecision<ProducerIdAndEpoch>>map(ids::reject)
+                    .orElseGet(() -> ids.accept(ProducerIdAndEpoch.NONE));
+        }
+        if (timeoutMs == state.timeoutMs() && unusedEpochs.remove(id)) {
+            return ids.accept(state.producer());
+        }
+        return init(id, timeoutMs, ProducerIdAndEpoch.NONE, spareId, now);
+    }
+
+    private Optional<FlotillaError> create(String id, int timeoutMs, long producerId, EventTime now) {
+        while (!quota.admitsId(id)) {
+            if (!expireOne(now.expiryMs() - TransactionSettings.EARLY_EXPIRATION_MS)) {
+                return Optional.of(quota.exceeded());
+            }
+        }
+        var producer = new ProducerIdAndEpoch(producerId, 0);
+        write(new TransactionalIdState(
+                id, producer, ProducerIdAndEpoch.NONE, timeoutMs, now.wallMs(), 1, null, null, null));
+        return Optional.empty();
+    }
+
+    private static ProducerIdAndEpoch nextEpoch(ProducerIdAndEpoch producer, long spareId) {
+        return producer.isExhausted()
+                ? new ProducerIdAndEpoch(spareId, 0)
+                : new ProducerIdAndEpoch(producer.id(), producer.epoch() + 1);
+    }
+
+    // ---- transactions --------------------------------------------------------------------------------------------
+
+    /**
+     * Adds participants to the current transaction, and returns its number.
+     *
+     * @param revision a metadata revision at which the partitions exist
+     */
+    public TransactionDecision<Long> enlist(Enlistment request, long revision, EventTime now) {
+        TransactionalIdState state = ids.get(request.transactionalId());
+        if (state == null) {
+            return ids.reject(TransactionErrors.unknownProducer(request.transactionalId(), request.producer()));
+        }
+        Optional<FlotillaError> error = TransactionErrors.checkProducer(state, request.producer());
+        if (error.isEmpty() && !isEnlisted(request)) {
+            error = checkNewParticipants(state, request);
+            if (error.isEmpty()) {
+                add(state, request.participants(), revision, now);
+            }
+        }
+        return error.isPresent() ? ids.reject(error.get()) : ids.accept(state.nextNumber());
+    }
+
+    /** Whether {@link #enlist} would succeed without a change. */
+    public boolean isEnlisted(Enlistment request) {
+        TransactionalIdState state = ids.get(request.transactionalId());
+        Transaction ongoing = state == null ? null : state.ongoing();
+        return ongoing != null
+                && ongoing.producer().equals(request.producer())
+                && ongoing.participants().containsAll(request.participants());
+    }
+
+    private Optional<FlotillaError> checkNewParticipants(TransactionalIdState state, Enlistment request) {
+        if (request.verifyOnly()) {
+            return Optional.of(TransactionErrors.notAdded(state.id()));
+        } else if (state.needsMarkers()) {
+            return Optional.of(TransactionErrors.concurrent(state.id()));
+        }
+        Participants more = request.participants();
+        int count =
+                (state.ongoing() == null ? more : state.ongoing().participants().plus(more)).size();
+        if (count > TransactionSettings.PARTICIPANTS_MAX) {
+            return Optional.of(TransactionErrors.tooManyParticipants(state.id(), count));
+        }
+        return quota.admitsParticipants(more) ? Optional.empty() : Optional.of(quota.exceeded());
+    }
+
+    private void add(TransactionalIdState state, Participants more, long revision, EventTime now) {
+        Transaction before = current(state, now);
+        if (state.ongoing() == null) {
+            timeouts.start(state.id(), now.nanos(), state.timeoutMs());
+        }
+        var ongoing = new Transaction(
+                before.number(),
+                before.producer(),
+                before.startMs(),
+                before.participants().plus(more),
+                Math.max(before.revision(), revision));
+        write(state.withTransactions(state.nextNumber(), ongoing, state.ended())
+                .updated(state.timeoutMs(), now.wallMs()));
+    }
+
+    /** The ongoing transaction, or else an empty one that starts now. */
+    private static Transaction current(TransactionalIdState state, EventTime now) {
+        return state.ongoing() != null
+                ? state.ongoing()
+                : new Transaction(state.nextNumber(), state.producer(), now.wallMs(), Participants.NONE, 0);
+    }
+
+    /**
+     * An EndTxn request.
+     *
+     * @param bumpEpoch whether the producer takes a new epoch for each transaction (KIP-890)
+     * @param sequence of the Transact request that this ends; otherwise null
+     */
+    public record End(
+            String id,
+            ProducerIdAndEpoch producer,
+            boolean commit,
+            boolean bumpEpoch,
+            @Nullable TransactSequence sequence) {}
+
+    /** Decides the current transaction, and returns the producer for the next one. A retry changes nothing. */
+    public TransactionDecision<ProducerIdAndEpoch> end(End request, long spareId, EventTime now) {
+        TransactionalIdState state = ids.get(request.id());
+        if (state == null) {
+            return ids.reject(TransactionErrors.unknownProducer(request.id(), request.producer()));
+        }
+        EndedTransaction last = state.ended();
+        if (last != null && last.transaction().producer().equals(request.producer()) && state.isEpochFresh()) {
+            return endAgain(state, last, request);
+        }
+        Optional<FlotillaError> error = TransactionErrors.checkProducer(state, request.producer());
+        if (error.isPresent()) {
+            return ids.reject(error.get());
+        } else if (state.ongoing() == null && (request.commit() || !request.bumpEpoch())) {
+            boolean isRetry = !request.bumpEpoch() && last != null && last.committed() == request.commit();
+            return isRetry
+                    ? ids.accept(state.producer())
+                    : ids.reject(TransactionErrors.invalidState(state, request.commit()));
+        } else if (state.needsMarkers()) {
+            return ids.reject(TransactionErrors.concurrent(state.id()));
+        }
+        ProducerIdAndEpoch next = request.bumpEpoch() ? nextEpoch(state.producer(), spareId) : state.producer();
+        TransactSequence sequence = request.sequence();
+        decide(
+                sequence != null && request.commit() ? state.withSequence(sequence) : state,
+                request.commit(),
+                next,
+                now);
+        if (sequence != null) {
+            unusedEpochs.add(state.id());
+        }
+        return ids.accept(next);
+    }
+
+    /** Handles an EndTxn request from the epoch that the last transaction has ended. */
+    private TransactionDecision<ProducerIdAndEpoch> endAgain(
+            TransactionalIdState state, EndedTransaction last, End request) {
+        boolean sameOutcome = last.committed() == request.commit();
+        if (state.producer().epoch() > ProducerIdAndEpoch.EPOCH_MAX
+                || (!request.bumpEpoch() && !(sameOutcome && request.commit()))) {
+            return ids.reject(TransactionErrors.fenced(state, request.producer()));
+        } else if (!sameOutcome) {
+            return ids.reject(TransactionErrors.invalidState(state, request.commit()));
+        }
+        if (request.sequence() == null) {
+            unusedEpochs.remove(state.id());
+        }
+        return ids.accept(state.producer());
+    }
+
+    /** Aborts the ongoing transaction and fences its epoch, unless the previous one still needs markers. */
+    private boolean abortIfPossible(TransactionalIdState state, EventTime now) {
+        if (state.needsMarkers()) {
+            return false;
+        }
+        decide(
+                state,
+                false,
+                new ProducerIdAndEpoch(state.producer().id(), state.producer().epoch() + 1),
+                now);
+        return true;
+    }
+
+    private void decide(TransactionalIdState state, boolean commit, ProducerIdAndEpoch next, EventTime now) {
+        ProducerIdAndEpoch producer = state.producer();
+        boolean bumps = !next.equals(producer);
+        var ended = new EndedTransaction(current(state, now), commit, producer.epoch() + (bumps ? 1 : 0));
+        TransactionalIdState decided = state.withProducer(next, bumps ? producer : state.previous())
+                .withTransactions(state.nextNumber() + 1, null, ended)
+                .updated(state.timeoutMs(), now.wallMs());
+        timeouts.cancel(state.id());
+        write(decided);
+        ids.sendMarkers(decided);
+    }
+
+    /** Completes a transaction once all its markers are committed. Returns false if it was already complete. */
+    public TransactionDecision<Boolean> onMarkersCommitted(String id, EndedTransaction ended) {
+        TransactionalIdState state = ids.get(id);
+        if (state == null || !ended.equals(state.ended())) {
+            return ids.accept(false);
+        }
+        ids.write(
+                id,
+                state.withTransactions(state.nextNumber(), state.ongoing(), ended.withParticipants(Participants.NONE)));
+        return ids.accept(true);
+    }
+
+    /**
+     * Decides whether a participant must abort writes that have no marker. If they may still be part of the current
+     * transaction, enlists the participant instead: the producer's retry would be acknowledged as a duplicate.
+     */
+    public TransactionDecision<Boolean> resolve(OpenWrites writes, long revision, EventTime now) {
+        TransactionalIdState state = ids.withProducerId(writes.producer().id());
+        if (state == null) {
+            return ids.accept(true);
+        } else if ((state.ongoing() != null && writes.belongTo(state.ongoing()))
+                || (state.ended() != null && writes.belongTo(state.ended().transaction()))) {
+            return ids.accept(false);
+        }
+        boolean mayJoin = state.isEpochFresh()
+                && TransactionErrors.checkProducer(state, writes.producer()).isEmpty()
+                && writes.belongTo(current(state, now).withParticipants(writes.participant()));
+        if (mayJoin) {
+            add(state, writes.participant(), revision, now);
+        }
+        return ids.accept(!mayJoin);
+    }
+
+    private void write(TransactionalIdState state) {
+        unusedEpochs.remove(state.id());
+        ids.write(state.id(), state);
+    }
+
+    // ---- timers --------------------------------------------------------------------------------------------------
+
+    /** When to call {@link #tick} next, in {@link EventTime#nanos}; Long.MAX_VALUE for never. */
+    public long nextDeadlineNanos() {
+        return ids.size() == 0 ? Long.MAX_VALUE : Math.min(timeouts.nextNanos(), expirationCheckNanos);
+    }
+
+    /** Aborts the transactions that have timed out, and deletes expired ids. Returns the number of ids left. */
+    public TransactionDecision<Integer> tick(EventTime now) {
+        for (String id = timeouts.due(now.nanos());
+                id != null && ids.recordCount() < RECORDS_PER_TICK_MAX;
+                id = timeouts.due(now.nanos())) {
+            if (!abortIfPossible(Objects.requireNonNull(ids.get(id)), now)) {
+                timeouts.start(id, now.nanos(), BLOCKED_TIMEOUT_MS);
+            }
+        }
+        while (now.nanos() >= expirationCheckNanos && ids.recordCount() < RECORDS_PER_TICK_MAX) {
+            if (!expireOne(now.expiryMs() - settings.idExpirationMs())) {
+                expirationCheckNanos = now.nanos() + EXPIRATION_CHECK_NANOS;
+            }
+        }
+        return ids.accept(ids.size());
+    }
+
+    /** Deletes the least recently updated idle id, unless it was updated after the given time. */
+    private boolean expireOne(long idleSinceMs) {
+        String id = ids.idleSince(idleSinceMs);
+        if (id != null) {
+            unusedEpochs.remove(id);
+            ids.write(id, null);
+        }
+        return id != null;
+    }
+
+    // ---- queries -------------------------------------------------------------------------------------------------
+
+    /** Whether the id's previous transaction still needs markers. */
+    public boolean needsMarkers(String id) {
+        TransactionalIdState state = ids.get(id);
+        return state != null && state.needsMarkers();
+    }
+
+    /** Rejected with TRANSACTIONAL_ID_NOT_FOUND. */
+    public TransactionDecision<TransactionalIdState> describe(String id) {
+        TransactionalIdState state = ids.get(id);
+        return state == null ? ids.reject(TransactionErrors.notFound(id)) : ids.accept(state);
+    }
+
+    /** Ordered by id. */
+    public TransactionDecision<List<TransactionalIdState>> list() {
+        return ids.accept(ids.all());
+    }
+
+    public int size() {
+        return ids.size();
+    }
+
+    /** Releases this core's share of the quota. The core must not be used afterwards. */
+    public void release() {
+        ids.all().forEach(state -> ids.apply(state.id(), null));
+    }
+}

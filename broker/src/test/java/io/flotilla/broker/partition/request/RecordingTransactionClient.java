@@ -1,0 +1,26 @@
+package io.flotilla.broker.partition.request;
+
+import io.flotilla.broker.transaction.Enlistment;
+import io.flotilla.broker.transaction.OpenWrites;
+import java.util.ArrayDeque;
+import java.util.Queue;
+
+/** Records the requests to transaction coordinators, for a test to respond to. */
+public final class RecordingTransactionClient implements TransactionClient {
+    public final Queue<Enlist> enlists = new ArrayDeque<>();
+    public final Queue<Resolve> resolves = new ArrayDeque<>();
+
+    public record Enlist(Enlistment request, ResultCallback<Long> callback) {}
+
+    public record Resolve(OpenWrites writes, ResultCallback<Boolean> callback) {}
+
+    @Override
+    public void enlist(Enlistment request, ResultCallback<Long> callback) {
+        enlists.add(new Enlist(request, callback));
+    }
+
+    @Override
+    public void resolve(OpenWrites writes, ResultCallback<Boolean> callback) {
+        resolves.add(new Resolve(writes, callback));
+    }
+}

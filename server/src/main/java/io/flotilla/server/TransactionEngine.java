@@ -1,0 +1,119 @@
+package io.flotilla.server;
+
+import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.api.RevisionWaiter;
+import io.flotilla.broker.api.transaction.CoordinatorClient;
+import io.flotilla.broker.api.transaction.KafkaTransactionApi;
+import io.flotilla.broker.api.transaction.PeerTransactionHandler;
+import io.flotilla.broker.api.transaction.TransactionRouter;
+import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.InternalTopic;
+import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
+import io.flotilla.broker.coordinator.transaction.MarkerSender;
+import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
+import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.broker.metadata.MetadataListener;
+import io.flotilla.broker.partition.loop.LoopSettings;
+import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.partition.request.TransactionClient;
+import io.flotilla.broker.peer.GrpcControllerForwarder;
+import io.flotilla.broker.peer.GrpcTransactionPeers;
+import io.flotilla.broker.peer.TransactionPeers;
+import io.flotilla.broker.rpc.replication.ReplicaAdmission;
+import io.flotilla.broker.rpc.transaction.TransactionServices;
+import io.flotilla.broker.transaction.TransactionQuota;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.server.config.Transactions;
+import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * This broker's transaction coordinator with its event loop, and the client with which its partitions and groups call
+ * coordinators. Stopped before the partitions.
+ */
+final class TransactionEngine {
+    final TransactionClient client;
+    final TransactionQuota quota;
+
+    private final BrokerContext base;
+    private final CoordinatorLocator locator;
+    private final PartitionLoop loop;
+    /** Separate from the broker's other channels, so that markers do not wait behind replicated batches. */
+    private final GrpcChannels channels;
+
+    private final TransactionPeers peers;
+    private final TransactionCoordinatorService coordinator;
+
+    /** @param ownService the result of {@link #internal}, for this broker's calls to itself */
+    TransactionEngine(BrokerContext base, Supplier<ServerServiceDefinition> ownService) {
+        this.base = base;
+        Transactions config = base.config.transactions();
+        InternalTopic topic = TransactionCoordinatorService.STATE_TOPIC;
+        Endpoint self = base.config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
+        this.locator = new CoordinatorLocator(topic, base.image, base.image);
+        this.loop = new PartitionLoop(LoopSettings.defaults(), base.clock);
+        this.channels = new GrpcChannels(endpoint -> endpoint.equals(self)
+                ? base.ports.loopback().apply(List.of(ownService.get()))
+                : base.ports.channels().apply(endpoint));
+        this.peers = new GrpcTransactionPeers(channels, base.image);
+        this.client = new CoordinatorClient(peers, locator, base.image, loop);
+        this.quota = new TransactionQuota(config.bytesMax());
+        var groups = new CoordinatorLocator(GroupCoordinatorService.OFFSETS_TOPIC, base.image, base.image);
+        ControlLoop timers = base.ports.lookups();
+        this.coordinator = new TransactionCoordinatorService(
+                new CoordinatorRuntime.Ports(
+                        base.config.nodeId(),
+                        loop,
+                        base.clock,
+                        PartitionShardLog.factory(topic, base.registry::find, base.ports.readers(), base.clock),
+                        locator),
+                new TransactionCoordinatorService.Dependencies(
+                        new MarkerSender(peers, base.image, groups, timers), base.producerIds::next, timers),
+                config.coordinator(),
+                quota);
+    }
+
+    PartitionLoop loop() {
+        return loop;
+    }
+
+    /** Must be notified of a metadata change before the listeners that look up coordinators. */
+    MetadataListener listener() {
+        return coordinator;
+    }
+
+    TransactionRouter router(GrpcControllerForwarder controller, RevisionWaiter revisions) {
+        var topic = new InternalTopicCreator(
+                TransactionCoordinatorService.STATE_TOPIC,
+                controller,
+                revisions,
+                base.image,
+                new InternalTopicCreator.Environment(base.clock, base.ports.uuids()),
+                base.config.transactions().topic());
+        return new TransactionRouter(topic, locator, peers, base.image);
+    }
+
+    KafkaTransactionApi kafkaApi(TransactionRouter router, InternalTopicCreator offsetsTopic) {
+        return new KafkaTransactionApi(coordinator, router, offsetsTopic, base.security.authorizer());
+    }
+
+    /** The service that other brokers call. */
+    ServerServiceDefinition internal(GroupCoordinatorService groups, ReplicaAdmission admission) {
+        var handler = new PeerTransactionHandler(coordinator, groups, base.registry::find);
+        return TransactionServices.forPeers(handler, admission::checkCluster, base.clock);
+    }
+
+    /** Fails the pending requests, then closes the loop. */
+    void stop() {
+        coordinator.stop(loop::close);
+    }
+
+    void close() {
+        channels.close();
+    }
+}
