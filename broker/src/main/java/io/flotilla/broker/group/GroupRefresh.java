@@ -22,6 +22,7 @@ final class GroupRefresh {
         context.groups().usage().onLoad(group, partitionsInUse(group, context));
         SortedSet<TopicId> committed = new TreeSet<>();
         group.offsets().keySet().forEach(partition -> committed.add(partition.topic()));
+        group.pending().partitions().forEach(partition -> committed.add(partition.topic()));
         committed.stream()
                 .filter(topic -> !context.topics().has(topic))
                 .forEach(topic -> CommittedOffsets.deleteTopicOffsets(group, topic, builder));

@@ -170,9 +170,12 @@ class BatchCheckTest {
         assertDefect(
                 producedWith(int32(BatchLayout.ATTRIBUTES, BatchLayout.APPEND_TIMESTAMPS)), Kind.BAD_FIELD, "append");
         assertDefect(
-                producedWith(int32(BatchLayout.ATTRIBUTES, BatchLayout.TRANSACTIONAL)),
+                producedWith(int32(BatchLayout.ATTRIBUTES, BatchLayout.TRANSACTIONAL)
+                        .andThen(int64(BatchLayout.PRODUCER_ID, -1))
+                        .andThen(int32(BatchLayout.PRODUCER_EPOCH, -1))
+                        .andThen(int32(BatchLayout.BASE_SEQUENCE, -1))),
                 Kind.BAD_FIELD,
-                "not supported");
+                "needs the producer_id");
         producedWith(int32(BatchLayout.ATTRIBUTES, 0));
         assertDefect(producedWith(int32(BatchLayout.LAST_OFFSET_DELTA, -1)), Kind.BAD_FIELD, "4294967295");
         assertDefect(producedWith(int32(BatchLayout.LAST_OFFSET_DELTA, 2)), Kind.BAD_FIELD, "no gaps");

@@ -107,6 +107,15 @@ class KafkaBatchValidatorTest {
     }
 
     @Test
+    void transactionalBitIsKept() {
+        ByteBuffer batch = signed(plain().putShort(KafkaBatch.ATTRIBUTES, (short) 0x18));
+
+        assertThat(validator.validate(batch)).isInstanceOf(Valid.class);
+        assertThat(batch.getShort(KafkaBatch.ATTRIBUTES)).isEqualTo((short) 0x10);
+        assertThat(KafkaBatch.crcMatches(batch)).isTrue();
+    }
+
+    @Test
     void librdkafkasUnframedSnappyAndSizedZstdAreValid() throws IOException {
         byte[] records = hex(EMPTY_RECORD);
 
@@ -146,7 +155,10 @@ class KafkaBatchValidatorTest {
                 named("magic 1", plain().put(KafkaBatch.MAGIC, (byte) 1)),
                 named("wrong CRC", plain().putInt(KafkaBatch.CRC, 0)),
                 named("unknown codec", signed(plain().putShort(KafkaBatch.ATTRIBUTES, (short) 5))),
-                named("transactional", signed(plain().putShort(KafkaBatch.ATTRIBUTES, (short) 0x10))),
+                named(
+                        "transactional without a producer id",
+                        signed(plain().putShort(KafkaBatch.ATTRIBUTES, (short) 0x10)
+                                .putLong(KafkaBatch.PRODUCER_ID, -1))),
                 named("control", signed(plain().putShort(KafkaBatch.ATTRIBUTES, (short) 0x20))),
                 named("offset gap", signed(plain().putInt(KafkaBatch.LAST_OFFSET_DELTA, 4))),
                 named("producer id -2", signed(plain().putLong(KafkaBatch.PRODUCER_ID, -2))),

@@ -1,0 +1,130 @@
+package io.flotilla.broker.log.cleaner;
+
+import static io.flotilla.broker.log.TransactionalBatches.data;
+import static io.flotilla.broker.log.TransactionalBatches.end;
+import static io.flotilla.broker.log.TransactionalBatches.readCommitted;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.log.Batches;
+import io.flotilla.broker.log.CompactionRules;
+import io.flotilla.broker.log.LogConfig;
+import io.flotilla.broker.log.LogOnDisk;
+import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.RetentionPolicy;
+import io.flotilla.broker.log.directory.DirectorySettings;
+import io.flotilla.broker.log.directory.LogDirectory;
+import io.flotilla.broker.log.producer.ProducerLimits;
+import io.flotilla.model.id.DirectoryId;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.CleanupPolicy;
+import io.flotilla.model.record.BatchCheck;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.time.SystemClock;
+import io.flotilla.sim.disk.SimulatedDisk;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Compaction of a log with transactions. Every batch has its own segment. */
+class TransactionCleaningTest {
+    private static final PartitionId ID = new PartitionId(new TopicId(new UUID(1, 1)), 0);
+
+    private final PartitionLog log;
+    private final LogCleaner cleaner;
+    private int fillerSequence;
+
+    TransactionCleaningTest() {
+        var config = new LogConfig(
+                1,
+                4096,
+                ProducerLimits.DEFAULT,
+                Long.MAX_VALUE,
+                RetentionPolicy.DEFAULT,
+                new CompactionRules(new CleanupPolicy(false, true), 0, 0, Long.MAX_VALUE, 0));
+        var directory = LogDirectory.open(
+                new SimulatedDisk("/data"),
+                new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, 7)), config),
+                Runnable::run,
+                failure -> {});
+        directory.create(Map.of(ID, "orders"));
+        log = directory.openLog(ID);
+        cleaner = new LogCleaner(List.of(directory), 1 << 20, CleanerThrottler.UNLIMITED, new SystemClock());
+    }
+
+    @Test
+    void abortedRecordIsRemovedAndSupersedesNothing() {
+        transaction(1, 0, "k=committed", true);
+        transaction(1, 1, "k=aborted", false);
+
+        clean();
+
+        assertThat(readCommitted(log, log.logEnd())).contains("k=committed").doesNotContain("k=aborted");
+        assertThat(batches())
+                .filteredOn(batch -> !batch.isControl() && batch.producerId() == 1)
+                .singleElement()
+                .matches(batch -> !batch.isTransactional() && batch.baseOffset() == 0);
+    }
+
+    @Test
+    void cleaningStopsAtAnOpenTransaction() {
+        transaction(1, 0, "k=committed", true);
+        log.appendAsLeader(data(2, 0, 0, "k=open"), 0, 1_000);
+
+        clean();
+        assertThat(log.compaction().cleanedOffset()).isEqualTo(2);
+        end(log, 2, false);
+        clean();
+
+        assertThat(readCommitted(log, log.logEnd())).contains("k=committed").doesNotContain("k=open");
+    }
+
+    @Test
+    void markersStayUntilAllReplicasHaveCleanedAndThenOnlyEachProducersLastRemains() {
+        for (int epoch = 0; epoch < 5; epoch++) {
+            transaction(1, epoch, "k=" + epoch, epoch != 4);
+        }
+        clean();
+        clean();
+        assertThat(batches()).filteredOn(BatchView::isControl).hasSize(5);
+
+        log.compaction().advanceMarkerCleanup(log.compaction().cleanedOffset());
+        clean();
+
+        assertThat(batches())
+                .filteredOn(BatchView::isControl)
+                .extracting(BatchView::baseOffset)
+                .containsExactly(9L);
+        assertThat(readCommitted(log, log.logEnd()))
+                .filteredOn(record -> record.startsWith("k="))
+                .containsExactly("k=3");
+    }
+
+    private void transaction(long producerId, int epoch, String record, boolean commit) {
+        log.appendAsLeader(data(producerId, epoch, 0, record), 0, 1_000);
+        end(log, producerId, commit);
+    }
+
+    /** Rolls the log with a record of another key, commits everything, and runs the cleaner. */
+    private void clean() {
+        byte[] other = {(byte) fillerSequence++};
+        log.appendAsLeader(
+                new RecordBatchBuilder(Codec.NONE, 0).add(1_000, other, other).build(), 0, 1_000);
+        var flush = log.beginSync();
+        flush.run();
+        log.completeSync(flush);
+        log.updateHighWatermark(log.durableEnd());
+        assertThat(cleaner.cleanDirtyLogs()).isEqualTo(1);
+        log.installCleanedSegments();
+    }
+
+    private List<BatchView> batches() {
+        List<ByteBuffer> content = LogOnDisk.content(log.view(), 0, Integer.MAX_VALUE);
+        assertThat(content).allMatch(batch -> BatchCheck.storedRegion(batch) == null);
+        return content.stream().map(Batches::view).toList();
+    }
+}
