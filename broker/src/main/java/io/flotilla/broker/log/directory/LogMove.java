@@ -108,6 +108,7 @@ public final class LogMove {
         }
         int bytes = batches.remaining();
         append(batches);
+        copy.updateHighWatermark(Math.min(log.highWatermark(), copy.logEnd())); // or it would track every marker
         to.space().onAppended(bytes);
         if (copy.bytesUnsynced() >= Flusher.UNSYNCED_BYTES_MAX) {
             sync();
