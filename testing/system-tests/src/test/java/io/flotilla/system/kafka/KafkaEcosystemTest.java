@@ -7,12 +7,6 @@ import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -92,46 +86,15 @@ class KafkaEcosystemTest {
 
     @Test
     void distributedConnectCopiesAFileThroughATopic() throws Exception {
-        String url = "http://127.0.0.1:" + freePort();
-        Path file = write("connect.properties", """
-                bootstrap.servers=%s
-                listeners=%s
-                group.id=connect
-                key.converter=org.apache.kafka.connect.storage.StringConverter
-                value.converter=org.apache.kafka.connect.storage.StringConverter
-                offset.storage.topic=connect-offsets
-                config.storage.topic=connect-configs
-                status.storage.topic=connect-status
-                offset.storage.replication.factor=1
-                config.storage.replication.factor=1
-                status.storage.replication.factor=1
-                plugin.discovery=service_load
-                """.formatted(CLUSTER.client(1), url));
         Path source = write("source.txt", "one\n");
         Path sink = write("sink.txt", "");
-        try (var worker = ApacheKafka.start(folder, "org.apache.kafka.connect.cli.ConnectDistributed " + file)) {
-            addConnector(worker, url, "FileStreamSource", "topic", source);
-            addConnector(worker, url, "FileStreamSink", "topics", sink);
+        try (var worker = new ConnectWorker(folder, CLUSTER.client(1), "")) {
+            worker.addConnector("FileStreamSource", source, Map.of("topic", "lines"));
+            worker.addConnector("FileStreamSink", sink, Map.of("topics", "lines"));
             Files.writeString(source, "two\n", StandardOpenOption.APPEND);
             Await.until("the sink has both lines", TIMEOUT, () -> sink.toFile().length() >= 8);
         }
         assertThat(sink).hasContent("one\ntwo\n");
-    }
-
-    private static void addConnector(ClientProcess worker, String url, String type, String topicKey, Path file) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/connectors/" + type + "/config"))
-                .header("Content-Type", "application/json")
-                .PUT(HttpRequest.BodyPublishers.ofString(
-                        "{\"connector.class\": \"%s\", \"%s\": \"lines\", \"file\": \"%s\"}"
-                                .formatted(type, topicKey, file)))
-                .build();
-        HttpClient http = HttpClient.newHttpClient();
-        Await.until("Connect accepts " + type, TIMEOUT, () -> {
-            worker.assertRunning();
-            return http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
-                    .handle((response, failure) -> failure == null && response.statusCode() < 300)
-                    .join();
-        });
     }
 
     @Test
@@ -222,11 +185,5 @@ class KafkaEcosystemTest {
 
     private static Path write(String name, String text) throws IOException {
         return Files.writeString(folder.resolve(name), text);
-    }
-
-    private static int freePort() throws IOException {
-        try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 }
