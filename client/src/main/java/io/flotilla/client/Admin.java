@@ -83,7 +83,8 @@ public final class Admin implements AutoCloseable {
         this.logDirs = new LogDirAdmin(calls);
         this.security = new SecurityAdmin(calls);
         this.metadata = engine.metadata(random);
-        this.lookup = new OffsetLookup(metadata, engine.fetches(false), client.retries(), random);
+        this.lookup = new OffsetLookup(
+                metadata, engine.fetches(/* checkCrcs= */ false, /* readCommitted= */ false), client.retries(), random);
         this.queries = new OffsetQueries(engine.loop(), lookup, config.apiTimeoutMs());
         engine.start();
     }

@@ -10,8 +10,14 @@ import io.flotilla.client.internal.rpc.ChannelPool;
 import io.flotilla.client.internal.rpc.GrpcFetchTransport;
 import io.flotilla.client.internal.rpc.GrpcGroupTransport;
 import io.flotilla.client.internal.rpc.GrpcProduceTransport;
+import io.flotilla.client.internal.rpc.GrpcTransactionTransport;
 import io.flotilla.client.internal.rpc.GrpcWatchTransport;
 import io.flotilla.client.internal.rpc.TransportWiring;
+import io.flotilla.client.internal.transaction.TransactionManager;
+import io.flotilla.client.internal.transaction.TransactionSettings;
+import io.flotilla.model.id.Endpoint;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
@@ -46,8 +52,15 @@ final class ClientEngine {
                 new GrpcWatchTransport(network.channels(), loop), config.bootstrap(), config.reconnects(), random);
     }
 
-    FetchTransport fetches(boolean checkCrcs) {
-        return new GrpcFetchTransport(network.channels(), loop, checkCrcs);
+    /** The brokers in the metadata, then the bootstrap servers. Loop thread only. */
+    List<Endpoint> brokers(MetadataFollower metadata) {
+        List<Endpoint> all = new ArrayList<>(metadata.view().endpoints());
+        all.addAll(config.bootstrap());
+        return all;
+    }
+
+    FetchTransport fetches(boolean checkCrcs, boolean readCommitted) {
+        return new GrpcFetchTransport(network.channels(), loop, checkCrcs, readCommitted);
     }
 
     /** With acks=0, calls gRPC directly instead of from the event loop, since the records complete right after. */
@@ -58,6 +71,14 @@ final class ClientEngine {
 
     GroupTransport groups() {
         return new GrpcGroupTransport(network.channels(), loop);
+    }
+
+    TransactionManager transactions(TransactionSettings settings, MetadataFollower metadata) {
+        var transport = new GrpcTransactionTransport(network.channels(), loop, settings);
+        return new TransactionManager(
+                settings.id(),
+                config.retries(),
+                new TransactionManager.Ports(transport, () -> brokers(metadata), loop::wake, ClientWiring.random()));
     }
 
     void start() {

@@ -96,7 +96,8 @@ final class Commits {
                             if (failures.isEmpty()) {
                                 done.complete(null);
                             } else {
-                                done.completeExceptionally(exception(failures));
+                                done.completeExceptionally(
+                                        exception(failures.values().iterator().next()));
                             }
                             pending.decrementAndGet();
                             core.buffer().signal();
@@ -117,11 +118,11 @@ final class Commits {
         return identified;
     }
 
-    private static RuntimeException exception(Map<GroupPartition, FlotillaError> failures) {
-        FlotillaError first = failures.values().iterator().next();
-        return switch (first.code()) {
-            case UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, STALE_MEMBER_EPOCH -> new CommitFailedException(first);
-            default -> first.exception();
+    /** The exception for a rejected offset commit. */
+    static RuntimeException exception(FlotillaError error) {
+        return switch (error.code()) {
+            case UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH, STALE_MEMBER_EPOCH -> new CommitFailedException(error);
+            default -> error.exception();
         };
     }
 

@@ -173,7 +173,7 @@ public final class Consumer implements AutoCloseable {
         seekTo(partitions, OffsetSpec.EARLIEST);
     }
 
-    /** Seeks to the high watermark of each partition. An empty collection means all assigned partitions. */
+    /** Seeks to the {@link #endOffsets end} of each partition. An empty collection means all assigned partitions. */
     public void seekToEnd(Collection<TopicPartition> partitions) {
         seekTo(partitions, OffsetSpec.LATEST);
     }
@@ -305,7 +305,8 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Returns the group's committed offsets, with null for a partition that has none.
+     * Returns the group's committed offsets, with null for a partition that has none. Waits for transactions that hold
+     * offsets of these partitions.
      *
      * @throws FlotillaException if the coordinator rejects the request or it times out
      */
@@ -316,12 +317,25 @@ public final class Consumer implements AutoCloseable {
                 commits.committed(partitions, Math.max(1, timeout.toMillis())), deadline, "fetching committed offsets");
     }
 
+    /**
+     * Returns this consumer's current identity in its group, for {@link Producer#sendOffsetsToTransaction}. It changes
+     * with rebalances, so call this for each transaction.
+     *
+     * @throws FlotillaException INVALID_GROUP_ID if {@code group.id} is not set
+     */
+    public ConsumerGroupMetadata groupMetadata() {
+        return member.metadata();
+    }
+
     /** Returns the log start offset of each partition. */
     public Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
         return queries.offsets(partitions, OffsetSpec.EARLIEST);
     }
 
-    /** Returns the high watermark of each partition: the offset of the next record to become readable. */
+    /**
+     * Returns the offset of the next record to become readable in each partition: the last stable offset, or with
+     * {@code isolation.level=read_uncommitted} the high watermark.
+     */
     public Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
         return queries.offsets(partitions, OffsetSpec.LATEST);
     }

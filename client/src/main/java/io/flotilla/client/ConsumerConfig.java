@@ -10,12 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Consumer configuration, using Kafka's keys and, except as set in {@link ClientConfig}, Kafka 4.3's defaults.
+ * Consumer configuration, using Kafka's keys and, except for {@code isolation.level} and as set in
+ * {@link ClientConfig}, Kafka 4.3's defaults.
  *
  * @param maxPollRecords the maximum number of records returned by one poll
  * @param checkCrcs whether each batch's checksum is verified before its records are returned
  * @param apiTimeoutMs the timeout of calls that contact brokers
  * @param group empty if {@code group.id} is not set
+ * @param readCommitted whether the records of open and aborted transactions are hidden
  */
 public record ConsumerConfig(
         ClientConfig client,
@@ -23,7 +25,8 @@ public record ConsumerConfig(
         int maxPollRecords,
         boolean checkCrcs,
         long apiTimeoutMs,
-        Optional<GroupSettings> group) {
+        Optional<GroupSettings> group,
+        boolean readCommitted) {
     public static final String AUTO_OFFSET_RESET = "auto.offset.reset";
     public static final String FETCH_MIN_BYTES = "fetch.min.bytes";
     public static final String FETCH_MAX_BYTES = "fetch.max.bytes";
@@ -38,6 +41,7 @@ public record ConsumerConfig(
     public static final String AUTO_COMMIT_INTERVAL_MS = "auto.commit.interval.ms";
     public static final String MAX_POLL_INTERVAL_MS = "max.poll.interval.ms";
     public static final String CLIENT_RACK = "client.rack";
+    public static final String ISOLATION_LEVEL = "isolation.level";
 
     private static final int READ_BYTES_MAX = 16 << 20;
 
@@ -56,7 +60,19 @@ public record ConsumerConfig(
             Map.entry(AUTO_COMMIT_INTERVAL_MS, "5000"),
             Map.entry(MAX_POLL_INTERVAL_MS, "300000"),
             Map.entry(CLIENT_RACK, ""),
+            Map.entry(ISOLATION_LEVEL, "read_committed"),
             Map.entry(ClientConfig.DEFAULT_API_TIMEOUT_MS, "60000")));
+
+    /** A configuration with read_committed. */
+    public ConsumerConfig(
+            ClientConfig client,
+            FetchSettings settings,
+            int maxPollRecords,
+            boolean checkCrcs,
+            long apiTimeoutMs,
+            Optional<GroupSettings> group) {
+        this(client, settings, maxPollRecords, checkCrcs, apiTimeoutMs, group, true);
+    }
 
     /**
      * Parses key-value pairs, such as {@link java.util.Properties}.
@@ -83,7 +99,9 @@ public record ConsumerConfig(
                 values.integer(MAX_POLL_RECORDS, 1),
                 values.flag(CHECK_CRCS),
                 values.integer(ClientConfig.DEFAULT_API_TIMEOUT_MS, 1),
-                group(values, client));
+                group(values, client),
+                values.choice(ISOLATION_LEVEL, List.of("read_committed", "read_uncommitted"))
+                        .equals("read_committed"));
     }
 
     private static Optional<GroupSettings> group(ConfigValues values, ClientConfig client) {

@@ -12,10 +12,7 @@ import io.flotilla.client.internal.loop.ClientLoop;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.Clock;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 final class ConsumerCore {
     private static final long MS = 1_000_000;
 
-    private final ConsumerConfig config;
     private final Clock clock;
     private final ClientEngine engine;
     private final FetchBuffer buffer = new FetchBuffer();
@@ -39,12 +35,12 @@ final class ConsumerCore {
     private volatile @Nullable Throwable crash;
 
     ConsumerCore(ConsumerConfig config) {
-        this.config = config;
+
         this.clock = ClientWiring.clock();
         this.engine = new ClientEngine("flotilla-consumer", config.client(), new Body());
         RandomGenerator random = ClientWiring.random();
         MetadataFollower metadata = engine.metadata(random);
-        FetchTransport transport = engine.fetches(config.checkCrcs());
+        FetchTransport transport = engine.fetches(config.checkCrcs(), config.readCommitted());
         this.lookup = new OffsetLookup(metadata, transport, config.client().retries(), random);
         this.fetcher = new Fetcher(config.settings(), new Fetcher.Ports(metadata, transport, buffer, lookup, random));
         this.polls = new PollDeadline(
@@ -53,19 +49,14 @@ final class ConsumerCore {
                 .map(settings -> new GroupCore(
                         settings,
                         ClientWiring.memberId(),
-                        new GroupCore.Ports(engine.groups(), () -> brokers(metadata), polls, this::publish, random)))
+                        new GroupCore.Ports(
+                                engine.groups(), () -> engine.brokers(metadata), polls, this::publish, random)))
                 .orElse(null);
     }
 
     /** Call once the consumer is fully constructed. */
     void start() {
         engine.start();
-    }
-
-    private List<Endpoint> brokers(MetadataFollower metadata) {
-        List<Endpoint> all = new ArrayList<>(metadata.view().endpoints());
-        all.addAll(config.client().bootstrap());
-        return all;
     }
 
     private void publish(GroupSnapshot snapshot) {

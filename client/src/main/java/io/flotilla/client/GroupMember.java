@@ -1,6 +1,7 @@
 package io.flotilla.client;
 
 import io.flotilla.client.internal.group.GroupPartition;
+import io.flotilla.client.internal.group.GroupSettings;
 import io.flotilla.client.internal.group.GroupSnapshot;
 import io.flotilla.client.internal.group.GroupSubscription;
 import io.flotilla.client.internal.group.Membership;
@@ -10,6 +11,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -34,6 +36,7 @@ final class GroupMember {
     private final ConsumerCore core;
     private final Positions positions;
     private final long timeoutMs;
+    private final Optional<GroupSettings> settings;
     private ConsumerRebalanceListener listener = NO_LISTENER;
     private boolean subscribed;
     private int incarnation;
@@ -56,11 +59,22 @@ final class GroupMember {
         this.core = core;
         this.positions = positions;
         this.timeoutMs = config.apiTimeoutMs();
+        this.settings = config.group();
     }
 
     /** The {@link GroupSnapshot#incarnation} to commit in; NO_INCARNATION without a subscription. */
     int incarnation() {
         return subscribed ? incarnation : OffsetCommits.NO_INCARNATION;
+    }
+
+    ConsumerGroupMetadata metadata() {
+        Membership membership = core.requireGroup().membership();
+        GroupSettings group = settings.orElseThrow();
+        return new ConsumerGroupMetadata(
+                group.group(),
+                membership.epochIn(incarnation()).orElse(-1),
+                subscribed ? membership.memberId() : "",
+                group.place().instanceId());
     }
 
     void subscribe(GroupSubscription wanted, @Nullable ConsumerRebalanceListener newListener) {

@@ -10,7 +10,7 @@ public sealed interface OffsetSpec {
         return new Bound(FetchTransport.OffsetSpec.EARLIEST);
     }
 
-    /** The high watermark: the offset of the next record to become readable. */
+    /** The high watermark, which includes the records of open transactions. */
     static OffsetSpec latest() {
         return new Bound(FetchTransport.OffsetSpec.LATEST);
     }

@@ -114,7 +114,7 @@ final class Positions {
         });
     }
 
-    /** Seeks to the log start offset or the high watermark. */
+    /** Seeks to the log start offset or the end of the readable records. */
     void seek(TopicPartition partition, OffsetSpec where) {
         AssignedPartition fresh = replace(get(partition), AssignedPartition.NO_OFFSET);
         start(fresh, (fetcher, name) -> {

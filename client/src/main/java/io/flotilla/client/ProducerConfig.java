@@ -4,6 +4,7 @@ import io.flotilla.client.internal.batch.Acks;
 import io.flotilla.client.internal.batch.PartitionChoice;
 import io.flotilla.client.internal.batch.ProducerSettings;
 import io.flotilla.client.internal.config.ConfigValues;
+import io.flotilla.client.internal.transaction.TransactionSettings;
 import io.flotilla.model.record.Codec;
 import java.util.Arrays;
 import java.util.List;
@@ -20,9 +21,14 @@ import java.util.Set;
  *
  * @param maxRequestBytes the maximum encoded size of a record that send accepts
  * @param extensions the partitioner and interceptor settings
+ * @param transactions empty if {@code transactional.id} is not set
  */
 public record ProducerConfig(
-        ClientConfig client, ProducerSettings settings, int maxRequestBytes, Extensions extensions) {
+        ClientConfig client,
+        ProducerSettings settings,
+        int maxRequestBytes,
+        Extensions extensions,
+        Optional<TransactionSettings> transactions) {
     public static final String ACKS = "acks";
     public static final String ENABLE_IDEMPOTENCE = "enable.idempotence";
     public static final String RETRIES = "retries";
@@ -34,6 +40,8 @@ public record ProducerConfig(
     public static final String MAX_IN_FLIGHT = "max.in.flight.requests.per.connection";
     public static final String MAX_REQUEST_SIZE = "max.request.size";
     public static final String COMPRESSION_TYPE = "compression.type";
+    public static final String TRANSACTIONAL_ID = "transactional.id";
+    public static final String TRANSACTION_TIMEOUT_MS = "transaction.timeout.ms";
 
     public static final String PARTITIONER_CLASS = "partitioner.class";
     public static final String PARTITIONER_IGNORE_KEYS = "partitioner.ignore.keys";
@@ -58,10 +66,25 @@ public record ProducerConfig(
             Map.entry(MAX_IN_FLIGHT, "5"),
             Map.entry(MAX_REQUEST_SIZE, "1048576"),
             Map.entry(COMPRESSION_TYPE, "none"),
+            Map.entry(TRANSACTIONAL_ID, ""),
+            Map.entry(TRANSACTION_TIMEOUT_MS, "60000"),
             Map.entry(PARTITIONER_CLASS, ""),
             Map.entry(PARTITIONER_IGNORE_KEYS, "false"),
             Map.entry(PARTITIONER_ADAPTIVE, "true"),
             Map.entry(INTERCEPTOR_CLASSES, "")));
+
+    public ProducerConfig {
+        if (transactions.isPresent() && !settings.delivery().idempotent()) {
+            throw new IllegalArgumentException(
+                    TRANSACTIONAL_ID + " needs " + ENABLE_IDEMPOTENCE + "=true, acks=all, retries above 0 and at most "
+                            + ProducerSettings.Delivery.IDEMPOTENT_IN_FLIGHT_MAX + " in " + MAX_IN_FLIGHT);
+        }
+    }
+
+    /** A configuration without transactions. */
+    public ProducerConfig(ClientConfig client, ProducerSettings settings, int maxRequestBytes, Extensions extensions) {
+        this(client, settings, maxRequestBytes, extensions, Optional.empty());
+    }
 
     /**
      * Parses key-value pairs, such as {@link java.util.Properties}.
@@ -76,7 +99,17 @@ public record ProducerConfig(
                 client,
                 new ProducerSettings(batching(values), delivery(values, client)),
                 (int) values.number(MAX_REQUEST_SIZE, 1, REQUEST_BYTES_MAX),
-                extensions(values));
+                extensions(values),
+                transactions(values));
+    }
+
+    private static Optional<TransactionSettings> transactions(ConfigValues values) {
+        String id = values.text(TRANSACTIONAL_ID);
+        int timeoutMs = values.integer(TRANSACTION_TIMEOUT_MS, 1);
+        if (id.isEmpty() && values.isGiven(TRANSACTIONAL_ID)) {
+            throw new IllegalArgumentException(TRANSACTIONAL_ID + " is empty; give an id, or remove the key");
+        }
+        return id.isEmpty() ? Optional.empty() : Optional.of(new TransactionSettings(id, timeoutMs));
     }
 
     /**

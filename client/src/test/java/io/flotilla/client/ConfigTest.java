@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.internal.batch.Acks;
+import io.flotilla.client.internal.transaction.TransactionSettings;
 import io.flotilla.model.id.Endpoint;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -18,9 +19,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ConfigTest {
-    /** Defaults that differ from Kafka's: shorter backoffs, no broker list, and SCRAM instead of GSSAPI. */
+    /** Defaults that differ from Kafka's: shorter backoffs, no broker list, SCRAM, and read_committed. */
     private static final Set<String> UNLIKE_KAFKA = Set.of(
-            "retry.backoff.ms", "retry.backoff.max.ms", "reconnect.backoff.ms", "bootstrap.servers", "sasl.mechanism");
+            "retry.backoff.ms",
+            "retry.backoff.max.ms",
+            "reconnect.backoff.ms",
+            "bootstrap.servers",
+            "sasl.mechanism",
+            "isolation.level");
 
     private static ProducerConfig producer(String... settings) {
         return ProducerConfig.of(config(settings));
@@ -98,6 +104,26 @@ class ConfigTest {
         assertThatThrownBy(() -> producer("bootstrap.servers", "nowhere"))
                 .hasMessageContaining("bootstrap.servers: 'nowhere' is not host:port");
         assertThatThrownBy(() -> ProducerConfig.of(Map.of())).hasMessageContaining("bootstrap.servers is missing");
+    }
+
+    @Test
+    void transactionalIdRequiresIdempotence() {
+        assertThat(producer().transactions()).isEmpty();
+        assertThat(producer("transactional.id", "t").transactions()).contains(new TransactionSettings("t", 60_000));
+        assertThatThrownBy(() -> producer("transactional.id", "t", "acks", "1"))
+                .hasMessageContaining("transactional.id needs enable.idempotence=true, acks=all");
+        assertThatThrownBy(() -> producer("transactional.id", "")).hasMessageContaining("transactional.id is empty");
+        assertThatThrownBy(() -> producer("transaction.timeout.ms", "0")).hasMessageContaining("is not in 1..");
+    }
+
+    @Test
+    void isolationLevelIsReadCommittedUnlessSet() {
+        assertThat(ConsumerConfig.of(config()).readCommitted()).isTrue();
+        assertThat(ConsumerConfig.of(config("isolation.level", "read_uncommitted"))
+                        .readCommitted())
+                .isFalse();
+        assertThatThrownBy(() -> ConsumerConfig.of(config("isolation.level", "read_commited")))
+                .hasMessageContaining("did you mean 'read_committed'?");
     }
 
     @Test

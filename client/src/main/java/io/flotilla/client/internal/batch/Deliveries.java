@@ -41,6 +41,7 @@ final class Deliveries implements BrokerLinks.Listener {
     private final FlushPhases phases;
     private final Inbox inbox;
     private final SendCounters counters;
+    private final boolean transactional;
     /** A response reported a different leader or leader epoch, and no batch has succeeded since. */
     private boolean misrouted;
 
@@ -49,7 +50,9 @@ final class Deliveries implements BrokerLinks.Listener {
             MetadataFollower metadata,
             FlushPhases phases,
             Inbox inbox,
-            SendCounters counters) {
+            SendCounters counters,
+            boolean transactional) {
+        this.transactional = transactional;
         this.settings = settings;
         this.metadata = metadata;
         this.phases = phases;
@@ -113,9 +116,16 @@ final class Deliveries implements BrokerLinks.Listener {
         return code == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER || code == ErrorCode.UNKNOWN_PRODUCER_ID;
     }
 
-    /** Requeues the batch. Requests a sequence reset only if no earlier incomplete batch explains the error. */
-    private static void outOfSequence(PartitionQueue queue, ProducerBatch batch, FlotillaError error) {
+    /**
+     * Requeues the batch, and requests a sequence reset unless an earlier incomplete batch explains the error. A
+     * transaction cannot change its producer id, so its batch fails instead.
+     */
+    private void outOfSequence(PartitionQueue queue, ProducerBatch batch, FlotillaError error) {
         if (queue.isFirst(batch)) {
+            if (transactional) {
+                fail(queue, batch, error);
+                return;
+            }
             queue.requestSequenceReset(error);
         }
         queue.putBack(batch);

@@ -21,6 +21,7 @@ public interface ProduceTransport {
      * @param entry the encoded batch, from position to limit; must not change until the response arrives
      * @param sparseAfter set if sequences may have gaps: the sequence of the batch that must precede this one, or -1
      *     for any
+     * @param transactionalId empty unless the batch is transactional
      */
     record ProduceCommand(
             long correlationId,
@@ -28,7 +29,18 @@ public interface ProduceTransport {
             Acks acks,
             int timeoutMs,
             ByteBuffer entry,
-            OptionalLong sparseAfter) {
+            OptionalLong sparseAfter,
+            String transactionalId) {
+        public ProduceCommand(
+                long correlationId,
+                Destination destination,
+                Acks acks,
+                int timeoutMs,
+                ByteBuffer entry,
+                OptionalLong sparseAfter) {
+            this(correlationId, destination, acks, timeoutMs, entry, sparseAfter, "");
+        }
+
         public ProduceCommand(long correlationId, Destination destination, Acks acks, int timeoutMs, ByteBuffer entry) {
             this(correlationId, destination, acks, timeoutMs, entry, OptionalLong.empty());
         }

@@ -11,11 +11,15 @@ import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.PartitionView;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The producer's state machine: takes records from the inbox, batches them and sends the batches to the partition
@@ -36,6 +40,7 @@ public final class Sender implements RecordRouter.Rejections {
     private final RecordRouter router;
     private final BrokerLinks links;
     private final ProducerIds ids;
+    private final @Nullable Transaction transaction;
     private final long deliveryTimeoutNanos;
     private final long requestTimeoutNanos;
 
@@ -53,12 +58,33 @@ public final class Sender implements RecordRouter.Rejections {
             PartitionChooser.Factory choosers,
             RandomGenerator random) {}
 
+    /** The current transaction of a transactional producer. It does not end while it has incomplete records. */
+    public interface Transaction {
+        /** The transactional id. */
+        String id();
+
+        Identity producer();
+
+        /** Whether batches must not linger. */
+        boolean isFlushing();
+
+        /** The error with which all incomplete records must fail; null while the transaction can commit. */
+        @Nullable
+        FlotillaError discardReason();
+    }
+
     public Sender(ProducerSettings settings, Ports ports) {
+        this(settings, ports, null);
+    }
+
+    /** @param transaction null unless the producer is transactional */
+    public Sender(ProducerSettings settings, Ports ports, @Nullable Transaction transaction) {
+        this.transaction = transaction;
         this.settings = settings;
         this.inbox = ports.inbox();
         this.metadata = ports.metadata();
         ProducerSettings.Timing timing = settings.delivery().timing();
-        this.deliveries = new Deliveries(settings.delivery(), metadata, phases, inbox, counters);
+        this.deliveries = new Deliveries(settings.delivery(), metadata, phases, inbox, counters, transaction != null);
         this.router = new RecordRouter(settings, ports, this);
         this.links = new BrokerLinks(ports.transport(), deliveries, timing.reconnects(), ports.random());
         this.ids = new ProducerIds(ports.transport(), new Backoff(timing.retries(), ports.random()));
@@ -75,6 +101,10 @@ public final class Sender implements RecordRouter.Rejections {
         wait = Math.min(wait, router.expire(now));
         wait = Math.min(wait, expire(now));
         links.breakOverdue(now, requestTimeoutNanos);
+        FlotillaError discardReason = transaction == null ? null : transaction.discardReason();
+        if (discardReason != null) {
+            failAll(discardReason);
+        }
         wait = Math.min(wait, sendAll(now));
         if (identityMissing) {
             wait = Math.min(wait, ids.request(now, metadata.view().endpoints()));
@@ -89,11 +119,12 @@ public final class Sender implements RecordRouter.Rejections {
     }
 
     private void accept() {
+        boolean flushing = transaction != null && transaction.isFlushing(); // read first, so that no batch is split
         for (PendingRecord record : inbox.take()) {
             phases.accepted(record);
             router.route(record);
         }
-        hurry = inbox.isStarved();
+        hurry = flushing || inbox.isStarved();
     }
 
     private void followView() {
@@ -204,7 +235,12 @@ public final class Sender implements RecordRouter.Rejections {
     }
 
     private boolean identify(PartitionQueue queue) {
-        if (queue.identity() == null) {
+        if (transaction != null) {
+            Identity current = transaction.producer();
+            if (!current.equals(queue.identity())) {
+                queue.adopt(current);
+            }
+        } else if (queue.identity() == null) {
             Identity fresh = ids.current();
             if (fresh == null) {
                 return false;
@@ -216,6 +252,9 @@ public final class Sender implements RecordRouter.Rejections {
 
     private void launch(PartitionQueue queue, ProducerBatch batch, BrokerNode leader, long now) {
         ByteBuffer entry = queue.launch(batch, now);
+        if (transaction != null && batch.attempts() == 1) {
+            BatchPatch.transactional(BatchView.at(entry, entry.position()), true);
+        }
         PartitionQueue.Key key = queue.key();
         long left = batch.createdNanos + deliveryTimeoutNanos - now;
         int timeoutMs = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(Math.min(requestTimeoutNanos, left)));
@@ -225,7 +264,9 @@ public final class Sender implements RecordRouter.Rejections {
                 new Destination(key.topicId(), key.partition(), queue.knownEpoch()),
                 settings.delivery().acks(),
                 timeoutMs,
-                entry.duplicate());
+                entry.duplicate(),
+                OptionalLong.empty(),
+                transaction == null ? "" : transaction.id());
         counters.sent(batch.records().size(), entry.remaining(), batch.attempts() > 1);
         boolean awaited = settings.delivery().acks() != Acks.NONE;
         links.send(leader, command, awaited ? new InFlightBatch(queue, batch, leader.id(), id) : null);
@@ -267,12 +308,15 @@ public final class Sender implements RecordRouter.Rejections {
     /** Fails all incomplete records. */
     public void abort(String why) {
         accept();
-        FlotillaError rejected = FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, why);
+        failAll(FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, why));
+        phases.abort();
+    }
+
+    private void failAll(FlotillaError rejected) {
         router.removeUnrouted().forEach(record -> deliveries.fail(record, rejected));
         for (PartitionQueue queue : router.queues()) {
             queue.removeAll().forEach(batch -> deliveries.fail(queue, batch, rejected));
         }
-        phases.abort();
     }
 
     /** Closes streams and the metadata watch. */

@@ -67,7 +67,7 @@ final class Cursor {
 
     /** The maximum size of the response to the fetch in flight. */
     int readBytes;
-    /** The last response reached the high watermark. */
+    /** The last response reached the last readable offset. */
     boolean caughtUp;
     /** A fetch has completed. The first fetch returns immediately; later ones may wait for data. */
     boolean wasRead;

@@ -23,7 +23,7 @@ public sealed interface FetchEvent {
             long generation,
             TopicId topic,
             ByteBuffer batches,
-            long highWatermark,
+            long endOffset,
             boolean checked)
             implements FetchEvent {
         public int sizeBytes() {

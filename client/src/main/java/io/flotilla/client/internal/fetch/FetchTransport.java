@@ -41,17 +41,18 @@ public interface FetchTransport {
      * The response to a fetch.
      *
      * @param batches whole entries, from position to limit; the receiver owns them
+     * @param endOffset the last stable offset with read_committed, otherwise the high watermark
      * @param error set on failure
      * @param checked whether every batch has passed {@code BatchCheck.stored}
      */
     record FetchResult(
             long correlationId,
             ByteBuffer batches,
-            long highWatermark,
+            long endOffset,
             @Nullable FlotillaError error,
             boolean checked) {
-        public FetchResult(long correlationId, ByteBuffer batches, long highWatermark, @Nullable FlotillaError error) {
-            this(correlationId, batches, highWatermark, error, false);
+        public FetchResult(long correlationId, ByteBuffer batches, long endOffset, @Nullable FlotillaError error) {
+            this(correlationId, batches, endOffset, error, false);
         }
     }
 

@@ -212,7 +212,7 @@ final class PositionCheck {
             at = batch.end();
         }
         cursor.offset = next;
-        cursor.caughtUp = next >= response.highWatermark();
+        cursor.caughtUp = next >= response.endOffset();
         cursor.lastEpoch = epoch;
         cursor.bufferedBytes += batches.remaining();
         reports.report(
@@ -222,7 +222,7 @@ final class PositionCheck {
                         cursor.generation,
                         Objects.requireNonNull(cursor.topic, "the fetched partition has no topic id"),
                         batches,
-                        response.highWatermark(),
+                        response.endOffset(),
                         response.checked()));
     }
 

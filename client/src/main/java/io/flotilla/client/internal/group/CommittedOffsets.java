@@ -45,7 +45,7 @@ public final class CommittedOffsets {
         }
 
         @Override
-        void send(Endpoint coordinator, long timeoutMs) {
+        protected void send(Endpoint coordinator, long timeoutMs) {
             transport.fetchOffsets(
                     new GroupTransport.Call(coordinator, settings.group(), timeoutMs), partitions, renew, this);
         }
@@ -67,7 +67,7 @@ public final class CommittedOffsets {
         }
 
         @Override
-        void end(FlotillaError error) {
+        protected void end(FlotillaError error) {
             if (open.remove(this)) {
                 listener.failed(error);
             }

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A request to the coordinator that is retried until it completes or times out. Owned by the client's loop. */
-abstract class CoordinatorCall {
+public abstract class CoordinatorCall {
     static final long NEVER = Long.MAX_VALUE;
 
     private static final long ATTEMPT_TIMEOUT_MS = 5_000;
@@ -24,20 +24,20 @@ abstract class CoordinatorCall {
     private long notBeforeNanos = Long.MIN_VALUE;
     private @Nullable FlotillaError last;
 
-    CoordinatorCall(CoordinatorSearch search, Backoff backoff, long timeoutMs) {
+    protected CoordinatorCall(CoordinatorSearch search, Backoff backoff, long timeoutMs) {
         this.search = search;
         this.backoff = backoff;
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
     }
 
     /** Sends one attempt. After a retriable failure, the subclass calls {@link #retry}. */
-    abstract void send(Endpoint endpoint, long timeoutMs);
+    protected abstract void send(Endpoint endpoint, long timeoutMs);
 
     /** Fails the request. */
-    abstract void end(FlotillaError error);
+    protected abstract void end(FlotillaError error);
 
     /** Schedules a retry, and looks up the coordinator again if the error suggests that it has moved. */
-    final void retry(FlotillaError error) {
+    protected final void retry(FlotillaError error) {
         inFlight = false;
         last = error;
         pauseNanos = Math.max(1, backoff.nextNanos(error));
@@ -51,8 +51,13 @@ abstract class CoordinatorCall {
         }
     }
 
+    /** The error of the last failed attempt, or else of the coordinator lookup. */
+    public final FlotillaError lastError() {
+        return last == null ? search.last() : last;
+    }
+
     /** Sends an attempt if one is due. Returns nanoseconds until the next timer. */
-    final long advance(long now) {
+    public final long advance(long now) {
         if (!started) {
             started = true;
             startedNanos = now;
@@ -62,9 +67,9 @@ abstract class CoordinatorCall {
             return left;
         }
         if (left <= 0) {
-            FlotillaError cause = last == null ? search.last() : last;
+
             end(FlotillaError.unknown(
-                    ErrorCode.REQUEST_TIMED_OUT, "the coordinator request timed out; last error: " + cause));
+                    ErrorCode.REQUEST_TIMED_OUT, "the coordinator request timed out; last error: " + lastError()));
             return NEVER;
         }
         if (pauseNanos > 0) {

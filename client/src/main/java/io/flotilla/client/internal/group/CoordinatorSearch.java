@@ -12,13 +12,12 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Caches the group's coordinator, and looks it up from the brokers in rotation. Owned by the client's loop. */
+/** Caches a coordinator, and looks it up from the brokers in rotation. Owned by the client's loop. */
 public final class CoordinatorSearch {
     private static final long ATTEMPT_TIMEOUT_MS = 2_000;
     private static final long NEVER = Long.MAX_VALUE;
 
-    private final String group;
-    private final GroupTransport transport;
+    private final Lookup lookup;
     private final Supplier<List<Endpoint>> brokers;
     private final Backoff backoff;
     private @Nullable Endpoint found;
@@ -38,16 +37,17 @@ public final class CoordinatorSearch {
     private FlotillaError last =
             FlotillaError.notApplied(ErrorCode.COORDINATOR_NOT_AVAILABLE, "no coordinator lookup has completed yet");
 
+    /** Asks one broker for the coordinator. */
+    public interface Lookup {
+        void find(Endpoint broker, long timeoutMs, GroupTransport.ResponseListener<Endpoint> listener);
+    }
+
     /** @param brokers all known brokers, in order of preference; never empty */
     public CoordinatorSearch(
-            GroupSettings settings,
-            GroupTransport transport,
-            Supplier<List<Endpoint>> brokers,
-            RandomGenerator random) {
-        this.group = settings.group();
-        this.transport = transport;
+            Lookup lookup, Backoff.Limits pauses, Supplier<List<Endpoint>> brokers, RandomGenerator random) {
+        this.lookup = lookup;
         this.brokers = brokers;
-        this.backoff = new Backoff(settings.pauses(), random);
+        this.backoff = new Backoff(pauses, random);
         this.turn = random.nextInt(Short.MAX_VALUE);
     }
 
@@ -77,12 +77,13 @@ public final class CoordinatorSearch {
         last = why;
         found = null;
         lastFailed = coordinator;
-        why.leader().map(LeaderHint::endpoint).filter(hint -> !hint.isEmpty()).ifPresent(this::take);
+        why.leader().map(LeaderHint::endpoint).ifPresent(this::useHint);
     }
 
-    private void take(String hint) {
+    /** Takes the "host:port" that a broker has named as the coordinator, unless it is empty. */
+    public void useHint(String hint) {
         try {
-            found = Endpoint.parse(hint);
+            found = hint.isEmpty() ? found : Endpoint.parse(hint);
         } catch (IllegalArgumentException e) {
             last = FlotillaError.notApplied(
                     ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -91,7 +92,7 @@ public final class CoordinatorSearch {
     }
 
     /** Sends a lookup if one is due. Returns nanoseconds until the next timer. */
-    long advance(long now) {
+    public long advance(long now) {
         fatalError = null;
         if (!wanted || lookupInFlight) {
             return NEVER;
@@ -104,7 +105,7 @@ public final class CoordinatorSearch {
             return notBeforeNanos - now;
         }
         lookupInFlight = true;
-        transport.findCoordinator(next(), group, ATTEMPT_TIMEOUT_MS, new GroupTransport.ResponseListener<>() {
+        lookup.find(next(), ATTEMPT_TIMEOUT_MS, new GroupTransport.ResponseListener<>() {
             @Override
             public void onResponse(Endpoint coordinator) {
                 lookupInFlight = false;

@@ -28,7 +28,12 @@ public final class GroupCore {
     public GroupCore(GroupSettings settings, String memberId, Ports ports) {
         GroupTransport transport = ports.transport();
         RandomGenerator random = ports.random();
-        this.search = new CoordinatorSearch(settings, transport, ports.brokers(), random);
+        this.search = new CoordinatorSearch(
+                (broker, timeoutMs, listener) ->
+                        transport.findCoordinator(broker, settings.group(), timeoutMs, listener),
+                settings.pauses(),
+                ports.brokers(),
+                random);
         this.membership = new Membership(
                 settings,
                 memberId,

@@ -43,9 +43,9 @@ public final class Membership {
 
     private Phase phase = Phase.OUT;
     private @Nullable GroupSubscription subscription;
-    private GroupSnapshot published = GroupSnapshot.NONE;
+    private volatile GroupSnapshot published = GroupSnapshot.NONE;
     /** The member epoch; 0 while it is not a member. */
-    private int epoch;
+    private volatile int epoch;
 
     private NavigableSet<GroupPartition> owned = new TreeSet<>();
     private final Offers offers = new Offers();
@@ -151,12 +151,14 @@ public final class Membership {
         open.leave();
     }
 
-    /** The member epoch for commits of this incarnation; empty if it has ended or has not joined yet. */
-    OptionalInt epochIn(int incarnation) {
-        return incarnation == published.incarnation() && epoch > 0 ? OptionalInt.of(epoch) : OptionalInt.empty();
+    /** The member epoch for commits of this incarnation; empty if it has ended or has not joined yet. Any thread. */
+    public OptionalInt epochIn(int incarnation) {
+        int current = epoch; // read first, so that it cannot belong to a later incarnation
+        return incarnation == published.incarnation() && current > 0 ? OptionalInt.of(current) : OptionalInt.empty();
     }
 
-    String memberId() {
+    /** Any thread. */
+    public String memberId() {
         return memberId;
     }
 
@@ -291,7 +293,9 @@ public final class Membership {
         public void alive(int memberEpoch, long requestNanos) {
             if (phase == Phase.IN) {
                 lastAckedNanos = requestNanos == JoinLink.UNSOLICITED ? lastAckedNanos : requestNanos;
-                epoch = Math.max(epoch, memberEpoch);
+                if (memberEpoch > epoch) {
+                    epoch = memberEpoch;
+                }
             }
         }
 

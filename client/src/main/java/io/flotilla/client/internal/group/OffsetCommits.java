@@ -56,7 +56,7 @@ public final class OffsetCommits {
         }
 
         @Override
-        void send(Endpoint coordinator, long timeoutMs) {
+        protected void send(Endpoint coordinator, long timeoutMs) {
             Committer author = Committer.OUTSIDE;
             if (incarnation != NO_INCARNATION) {
                 OptionalInt epoch = membership.epochIn(incarnation);
@@ -117,7 +117,7 @@ public final class OffsetCommits {
         }
 
         @Override
-        void end(FlotillaError error) {
+        protected void end(FlotillaError error) {
             open.keySet().forEach(partition -> failures.put(partition, error));
             open.clear();
             finish();

@@ -158,13 +158,11 @@ final class GroupMessages {
         return message.build();
     }
 
-    static CommitOffsetsRequest commit(String group, Committer author, List<OffsetToCommit> offsets) {
+    static CommitOffsetsRequest.Builder commit(String group, Committer author) {
         return CommitOffsetsRequest.newBuilder()
                 .setGroup(group)
                 .setMemberId(author.memberId())
-                .setMemberEpoch(author.memberEpoch())
-                .addAllOffsets(offsets)
-                .build();
+                .setMemberEpoch(author.memberEpoch());
     }
 
     /** Extracts the errors. Results are normally in request order; otherwise they are matched by partition. */

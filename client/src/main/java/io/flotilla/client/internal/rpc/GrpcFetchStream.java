@@ -10,6 +10,7 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
+import io.flotilla.proto.v1.IsolationLevel;
 import java.util.HashMap;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -25,24 +26,28 @@ final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Rece
 
     private final StreamListener listener;
     private final boolean checkCrcs;
+    private final IsolationLevel isolation;
     private final BidiCall<FetchRequest, FetchFrame, FetchResult> call;
 
     /** The fetches in flight that the broker need not verify, by correlation id. */
     private final Map<Long, FetchCommand> unverified = new HashMap<>();
 
-    GrpcFetchStream(BidiCall.Target target, StreamListener listener, boolean checkCrcs) {
+    GrpcFetchStream(BidiCall.Target target, StreamListener listener, boolean checkCrcs, IsolationLevel isolation) {
+        this.isolation = isolation;
         this.listener = listener;
         this.checkCrcs = checkCrcs;
-        this.call = BidiCall.open(target, HotMethods.FETCH, frame -> response(frame, checkCrcs), this);
+        this.call = BidiCall.open(target, HotMethods.FETCH, this::response, this);
     }
 
     /** Checks CRCs on Netty's event loop, while the received bytes are still in the CPU cache. */
-    private static FetchResult response(FetchFrame frame, boolean checkCrcs) {
+    private FetchResult response(FetchFrame frame) {
         FetchResponse fields = frame.fields();
         return new FetchResult(
                 fields.getCorrelationId(),
                 frame.batches(),
-                fields.getHighWatermark(),
+                isolation == IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                        ? fields.getLastStableOffset()
+                        : fields.getHighWatermark(),
                 fields.hasError() ? Errors.ofMessage(fields.getError()) : null,
                 checkCrcs && BatchCheck.storedRegion(frame.batches()) == null);
     }
@@ -52,7 +57,7 @@ final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Rece
         if (checkCrcs) {
             unverified.put(command.correlationId(), command);
         }
-        call.send(GrpcFetchTransport.request(command, checkCrcs));
+        call.send(GrpcFetchTransport.request(command, checkCrcs, isolation));
     }
 
     @Override
@@ -67,7 +72,7 @@ final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Rece
                 command.where().partition(),
                 command.where().topic(),
                 command.offset());
-        call.send(GrpcFetchTransport.request(command, false));
+        call.send(GrpcFetchTransport.request(command, false, isolation));
     }
 
     @Override

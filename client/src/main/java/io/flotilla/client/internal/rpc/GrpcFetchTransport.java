@@ -10,6 +10,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.EpochQuery;
 import io.flotilla.proto.v1.EpochResult;
 import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.ListOffsetsQuery;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOffsetsResponse;
@@ -26,13 +27,21 @@ public final class GrpcFetchTransport implements FetchTransport {
     private final BrokerChannels channels;
     private final Executor loop;
     private final boolean checkCrcs;
+    private final IsolationLevel isolation;
 
+    /** Reads only committed records, and checks their CRCs. */
     public GrpcFetchTransport(BrokerChannels channels, Executor loop) {
-        this(channels, loop, true);
+        this(channels, loop, true, true);
     }
 
-    /** @param checkCrcs false leaves the check of every batch to the broker */
-    public GrpcFetchTransport(BrokerChannels channels, Executor loop, boolean checkCrcs) {
+    /**
+     * @param checkCrcs false leaves the check of every batch to the broker
+     * @param readCommitted the isolation level of fetches and offset lookups
+     */
+    public GrpcFetchTransport(BrokerChannels channels, Executor loop, boolean checkCrcs, boolean readCommitted) {
+        this.isolation = readCommitted
+                ? IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                : IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED;
         this.checkCrcs = checkCrcs;
         this.channels = channels;
         this.loop = loop;
@@ -40,10 +49,10 @@ public final class GrpcFetchTransport implements FetchTransport {
 
     @Override
     public FetchStream open(Endpoint broker, StreamListener listener) {
-        return new GrpcFetchStream(new BidiCall.Target(channels, broker, loop), listener, checkCrcs);
+        return new GrpcFetchStream(new BidiCall.Target(channels, broker, loop), listener, checkCrcs, isolation);
     }
 
-    static FetchRequest request(FetchCommand command, boolean clientChecksCrcs) {
+    static FetchRequest request(FetchCommand command, boolean clientChecksCrcs, IsolationLevel isolation) {
         return FetchRequest.newBuilder()
                 .setCorrelationId(command.correlationId())
                 .setTopic(topic(command.where()))
@@ -56,6 +65,7 @@ public final class GrpcFetchTransport implements FetchTransport {
                 .setMaxMessageBytes(command.messageBytesMax())
                 .setAcceptKafkaEncoding(true)
                 .setClientChecksCrcs(clientChecksCrcs)
+                .setIsolationLevel(isolation)
                 .build();
     }
 
@@ -91,13 +101,14 @@ public final class GrpcFetchTransport implements FetchTransport {
                 });
     }
 
-    private static ListOffsetsQuery query(OffsetCall call) {
+    private ListOffsetsQuery query(OffsetCall call) {
         return ListOffsetsQuery.newBuilder()
                 .setTopic(topic(call.where()))
                 .setPartition(call.where().partition())
                 .setSpec(spec(call.query().spec()))
                 .setTimestampMs(call.query().timestampMs())
                 .setLeaderEpoch(call.where().leaderEpoch())
+                .setIsolationLevel(isolation)
                 .build();
     }
 

@@ -6,6 +6,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.FetchOffsetsResponse;
@@ -33,8 +34,7 @@ public final class GrpcGroupTransport implements GroupTransport {
     }
 
     /** Converts a response for the listener. An invalid response is reported as a failure. */
-    private record Translated<M, A>(Function<M, A> translation, ResponseListener<A> listener)
-            implements UnaryCall.Receiver<M> {
+    record Translated<M, A>(Function<M, A> translation, ResponseListener<A> listener) implements UnaryCall.Receiver<M> {
         @Override
         public void received(M response) {
             A translated;
@@ -54,7 +54,7 @@ public final class GrpcGroupTransport implements GroupTransport {
         }
     }
 
-    private UnaryCall.Target target(Endpoint broker, long timeoutMs) {
+    UnaryCall.Target target(Endpoint broker, long timeoutMs) {
         return new UnaryCall.Target(channels, broker, loop, timeoutMs);
     }
 
@@ -142,6 +142,15 @@ public final class GrpcGroupTransport implements GroupTransport {
             Committer author,
             Map<GroupPartition, Committed> offsets,
             ResponseListener<CommitErrors> listener) {
+        commit(call, GroupMessages.commit(call.group(), author), offsets, listener);
+    }
+
+    /** Adds the offsets to the request, and sends it. */
+    void commit(
+            Call call,
+            CommitOffsetsRequest.Builder request,
+            Map<GroupPartition, Committed> offsets,
+            ResponseListener<CommitErrors> listener) {
         List<Map.Entry<GroupPartition, Committed>> order = List.copyOf(offsets.entrySet());
         List<OffsetToCommit> messages = order.stream()
                 .map(entry -> GroupMessages.offset(entry.getKey(), entry.getValue()))
@@ -149,7 +158,7 @@ public final class GrpcGroupTransport implements GroupTransport {
         UnaryCall.start(
                 target(call.coordinator(), call.timeoutMs()),
                 GroupsServiceGrpc.getCommitOffsetsMethod(),
-                GroupMessages.commit(call.group(), author, messages),
+                request.addAllOffsets(messages).build(),
                 new Translated<CommitOffsetsResponse, CommitErrors>(
                         response -> GroupMessages.commitErrors(
                                 order.stream().map(Map.Entry::getKey).toList(), response),

@@ -105,6 +105,7 @@ public final class GrpcProduceTransport implements ProduceTransport {
                 .setPartition(destination.partition())
                 .setAcks(acks(command.acks()))
                 .setTimeoutMs(command.timeoutMs())
+                .setTransactionalId(command.transactionalId())
                 .setLeaderEpoch(destination.leaderEpoch());
         command.sparseAfter().ifPresent(previous -> {
             SparseSequences.Builder sparse = SparseSequences.newBuilder();

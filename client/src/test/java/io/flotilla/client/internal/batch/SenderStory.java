@@ -137,6 +137,10 @@ final class SenderStory {
     }
 
     SenderStory(int batchBytes, int partitions) {
+        this(batchBytes, partitions, null);
+    }
+
+    SenderStory(int batchBytes, int partitions, Sender.Transaction transaction) {
         this.partitions = partitions;
         var delivery = new ProducerSettings.Delivery(
                 Acks.ALL,
@@ -151,7 +155,8 @@ final class SenderStory {
         var metadata = new MetadataFollower(brokers, List.of(BROKER), new Backoff.Limits(10, 10), random);
         sender = new Sender(
                 settings,
-                new Sender.Ports(inbox, metadata, brokers, PartitionChoice.KEYS_BY_LOAD.factory(1, random), random));
+                new Sender.Ports(inbox, metadata, brokers, PartitionChoice.KEYS_BY_LOAD.factory(1, random), random),
+                transaction);
     }
 
     /** Sends {@code count} records to partition 0. */

@@ -156,7 +156,7 @@ public final class SimulatedConsumer {
                         new Position(partition, context.checks().histories().of(partition), records.offset() + 1));
                 context.checks()
                         .observer()
-                        .served(partition, server, records.offset(), value(records), region.highWatermark());
+                        .served(partition, server, records.offset(), value(records), region.endOffset());
             }
         }
     }
