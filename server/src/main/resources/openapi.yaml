@@ -89,6 +89,28 @@ paths:
           description: A token for one publisher at a time, valid on any broker until the topic is deleted.
           content: {application/json: {schema: {$ref: "#/components/schemas/ProducerToken"}}}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/transactions:
+    post:
+      operationId: transact
+      summary: Append records to several topics atomically
+      description: Safe to retry unchanged on any broker. Send one request at a time for each transactional_id.
+      parameters:
+        - name: encoding
+          in: query
+          description: With base64, keys, values and header values are base64 instead of text.
+          schema: {type: string, enum: [text, base64], default: text}
+      requestBody:
+        description: UTF-8, at most 8 MiB.
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TransactRequest"}
+            example: {transactional_id: shop, sequence: 1, topics: [{topic: orders, records: [{key: k, value: v}]}]}
+      responses:
+        "200":
+          description: The transaction has committed.
+          content: {application/json: {schema: {$ref: "#/components/schemas/TransactResponse"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/topics:
     get:
       operationId: listTopics
@@ -317,6 +339,30 @@ components:
         offset: {type: integer, format: int64, description: Set if the record was acknowledged.}
         duplicate: {type: boolean, description: An earlier request with this token and sequence stored the record.}
         error: {$ref: "#/components/schemas/Error"}
+    TransactRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        transactional_id: {type: string, description: Names the writer. Optional with ack_tokens.}
+        sequence: {type: integer, format: int64, description: Required with transactional_id; higher for each new request.}
+        topics:
+          type: array
+          description: At most 100 different topics, with at most 10000 records in all.
+          items:
+            type: object
+            additionalProperties: false
+            required: [topic]
+            properties:
+              topic: {type: string}
+              records: {type: array, items: {$ref: "#/components/schemas/PublishRecord"}}
+        ack_tokens: {type: array, items: {type: string}, description: Of up to 1000 consecutive deliveries of a gRPC Consume stream.}
+        timeout_ms: {type: integer, description: How long the broker retries; 10 s by default and at most 5 minutes.}
+    TransactResponse:
+      type: object
+      required: [results, duplicate]
+      properties:
+        results: {type: array, items: {$ref: "#/components/schemas/PublishResult"}, description: In request order; empty for a duplicate.}
+        duplicate: {type: boolean, description: An earlier request committed this one.}
     ProducerToken:
       type: object
       required: [producer_token]

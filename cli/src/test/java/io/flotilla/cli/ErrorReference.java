@@ -126,6 +126,7 @@ final class ErrorReference {
             case NETWORK_EXCEPTION -> "The login has ended, or the node cannot load the JWKS. Authenticate again";
             case THROTTLING_QUOTA_EXCEEDED -> "A [quota](../operate/security.md) is used up, or too many logins failed";
             case SSL_AUTHENTICATION_FAILED -> "A certificate was rejected, or the connection lacks TLS";
+            case OFFSET_MISMATCH -> "An ack token was skipped or is already committed. Subscribe again";
             case SECURITY_DISABLED -> "The broker has no `authorizer.class.name`";
             case RESOURCE_NOT_FOUND -> "The user has no such credential";
             default -> throw new AssertionError("add the cause and remedy of " + code + " to ErrorReference");

@@ -196,6 +196,7 @@ final class BrokerRole implements AutoCloseable {
         BrokerServices services = broker.services;
         return new Backend(
                 services.publish,
+                services.transact,
                 services.consume,
                 services.metadata,
                 services.groups,

@@ -33,6 +33,7 @@ import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.gateway.publish.TransactApi;
 import io.flotilla.gateway.rpc.GrpcTransports;
 import io.flotilla.gateway.rpc.StreamService;
 import io.flotilla.model.id.Endpoint;
@@ -59,6 +60,7 @@ final class BrokerServices {
     final ProducerIdSource ids;
     final DataPath clientPath;
     final PublishApi publish;
+    final TransactApi transact;
     final ConsumeApi consume;
     final List<ServerServiceDefinition> client;
     final List<ServerServiceDefinition> internal;
@@ -109,6 +111,7 @@ final class BrokerServices {
         this.isolation = new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
         GatewayContext gateway = gateway(base, self, applied, coordinator);
         this.publish = new PublishApi(gateway);
+        this.transact = new TransactApi(gateway, transactions);
         this.consume = new ConsumeApi(gateway);
 
         this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
@@ -139,7 +142,7 @@ final class BrokerServices {
 
     private List<ServerServiceDefinition> clientServices(BrokerContext base) {
         return List.of(
-                StreamService.definition(publish, consume, CLIENT, base.clock),
+                StreamService.definition(publish, transact, consume, CLIENT, base.clock),
                 new LogService(clientPath, ids, base.ports.messages()).definition(),
                 AdminService.definition(admin, CLIENT, base.clock),
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),

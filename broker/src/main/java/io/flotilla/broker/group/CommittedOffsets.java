@@ -47,7 +47,9 @@ final class CommittedOffsets {
             OffsetCommit.Entry entry = commit.kafka() ? storable(sent, context) : sent;
             Optional<FlotillaError> error = validate(entry, context)
                     .or(() -> commit.kafka() ? Optional.empty() : negative(entry))
-                    .or(() -> ownedByAnother(entry, commit, group, context));
+                    .or(() -> ownedByAnother(entry, commit, group, context))
+                    .or(() -> entry.expected()
+                            .flatMap(expected -> unmetCondition(entry, expected, commit, transaction, context)));
             error = error.or(() -> overQuota(commit.group(), List.of(entry), context));
             if (error.isEmpty() && transaction != null) {
                 error = putPending(commit.group(), entry, transaction, context, builder, nowMs);
@@ -270,6 +272,43 @@ final class CommittedOffsets {
                         OFFSET_METADATA_TOO_LARGE,
                         "the metadata of " + topic.name() + "-" + entry.partition() + " has " + chars
                                 + " characters; at most " + charsMax + " are allowed (offset.metadata.max.bytes)"));
+    }
+
+    /** The error unless the member owns the partition, and its committed offset is stable and in the expected range. */
+    private static Optional<FlotillaError> unmetCondition(
+            OffsetCommit.Entry entry,
+            OffsetCommit.Expected expected,
+            OffsetCommit commit,
+            @Nullable TransactionRef transaction,
+            GroupContext context) {
+        TopicImage topic = Objects.requireNonNull(context.topics().find(entry.topic()));
+        PartitionId partition = new PartitionId(topic.id(), entry.partition());
+        String name = topic.name() + "-" + entry.partition() + " of group " + commit.group();
+        Group group = context.groups().named(commit.group());
+        StoredMember member = group == null ? null : group.member(commit.memberId());
+        if (member != null
+                && !member.assigned().contains(partition)
+                && !member.revoking().contains(partition)) {
+            return Optional.of(GroupRequestValidation.error(
+                    STALE_MEMBER_EPOCH, "member " + commit.memberId() + " no longer owns " + name));
+        }
+        if (group != null
+                && group.pending().of(partition).keySet().stream().anyMatch(other -> !other.equals(transaction))) {
+            return Optional.of(GroupRequestValidation.error(
+                    ErrorCode.UNSTABLE_OFFSET_COMMIT, "another transaction holds the offset of " + name + "; retry"));
+        }
+        StoredOffset stored = group == null ? null : group.offsets().get(partition);
+        long committed = stored == null ? -1 : Math.max(-1, stored.offset());
+        return committed >= expected.min() && committed <= expected.max()
+                ? Optional.empty()
+                : Optional.of(GroupRequestValidation.error(
+                        ErrorCode.OFFSET_MISMATCH,
+                        "the committed offset of " + name + " is " + committed + ", not in " + expected.min() + ".."
+                                + expected.max() + ": "
+                                + (committed < expected.min()
+                                        ? "earlier records are not committed"
+                                        : "these records are already committed")
+                                + "; consume again from the committed offset"));
     }
 
     private static Optional<FlotillaError> negative(OffsetCommit.Entry entry) {

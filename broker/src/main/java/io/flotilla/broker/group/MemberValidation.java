@@ -97,6 +97,7 @@ final class MemberValidation {
         }
         // A commit can race with the heartbeat that bumps the member epoch, and Kafka's consumer does not retry it.
         if (commit.memberEpoch() == member.epoch()
+                || commit.isConditional()
                 || (commit.kafka() && commit.memberEpoch() == member.previousEpoch())) {
             return Optional.empty();
         }

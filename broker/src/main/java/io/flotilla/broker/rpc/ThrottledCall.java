@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * reports that it is not ready for responses while over the consume quota. Thread-safe.
  */
 final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream> {
-    private static final Set<String> PRODUCING = Set.of("Produce", "Publish", "PublishStream");
+    private static final Set<String> PRODUCING = Set.of("Produce", "Publish", "PublishStream", "Transact");
     private static final Set<String> CONSUMING = Set.of("Fetch", "Read", "Consume");
 
     /** The longest pause before the quota is checked again, so that a changed quota takes effect soon. */

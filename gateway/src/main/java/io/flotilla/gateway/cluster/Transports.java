@@ -5,6 +5,9 @@ import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;
 import io.flotilla.client.internal.routing.WatchTransport;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.CommitOffsetsResponse;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
@@ -21,4 +24,7 @@ public interface Transports {
 
     /** Sends to the group's coordinator according to this broker's metadata, whatever endpoint is passed. */
     GroupTransport group(String group, CallContext caller, Executor loop);
+
+    /** One CommitOffsets request to the group's coordinator. The result completes on any thread. */
+    CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller);
 }

@@ -3,6 +3,7 @@ package io.flotilla.gateway.consume;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.gateway.consume.MemoryPool.Lease;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -111,6 +112,11 @@ abstract class AbstractSession<R> implements StreamSession {
             timerNanos = now + wait;
             timer = loop.after(wait, () -> execute(() -> timerNanos = NEVER));
         }
+    }
+
+    /** Retries for {@link Limits#TIMEOUT_MS} from now, or until the stream ends. */
+    final Retrier retrier() {
+        return new Retrier(context, loop, context.clock().nanos() + Limits.TIMEOUT_NANOS, () -> closed);
     }
 
     /** Looks up a topic that must exist for as long as the stream does, and continues on the loop. */

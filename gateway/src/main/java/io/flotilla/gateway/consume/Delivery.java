@@ -70,7 +70,7 @@ final class Delivery {
      */
     boolean add(PartitionPosition partition, ConsumedRecord record, int epoch) {
         int size = CodedOutputStream.computeMessageSize(ReadResponse.RECORDS_FIELD_NUMBER, record)
-                + PARTITION_OVERHEAD_BYTES;
+                + overheadBytes(partition);
         if (bytes > 0 && bytes + size > targetBytes) {
             return false;
         }
@@ -96,12 +96,17 @@ final class Delivery {
         EncodedRecord record = EncodedRecord.of(fields, stored);
         int size = CodedOutputStream.computeUInt32Size(ReadResponse.RECORDS_FIELD_NUMBER, record.sizeBytes())
                 + record.sizeBytes()
-                + PARTITION_OVERHEAD_BYTES;
+                + overheadBytes(partition);
         checkSize(partition, fields, size);
         encoded = record;
         bytes += size;
         advance(partition, fields.getOffset(), fields.getOffset() + 1, epoch);
         return true;
+    }
+
+    private int overheadBytes(PartitionPosition partition) {
+        boolean inToken = last != null && last.partition == partition && last.end > last.start;
+        return PARTITION_OVERHEAD_BYTES + (inToken ? 0 : partition.tokenBytes);
     }
 
     private void checkSize(PartitionPosition partition, ConsumedRecord record, int size) {

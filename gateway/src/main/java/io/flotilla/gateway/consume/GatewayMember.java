@@ -1,5 +1,6 @@
 package io.flotilla.gateway.consume;
 
+import com.google.common.collect.Maps;
 import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
 import io.flotilla.client.internal.group.GroupCore;
 import io.flotilla.client.internal.group.GroupPartition;
@@ -19,6 +20,7 @@ import io.flotilla.proto.v1.ConsumeAssignment;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -44,6 +46,9 @@ final class GatewayMember implements RecordFeed.Listener {
     private final GroupCore group;
     private final RecordFeed feed;
     private final AckWindow window;
+    /** Null unless the stream is transactional. */
+    private final @Nullable TransactionalOffsets transactional;
+
     private final Map<GroupPartition, PartitionPosition> owned = new TreeMap<>();
     private final Set<GroupPartition> revoking = new TreeSet<>();
 
@@ -72,11 +77,13 @@ final class GatewayMember implements RecordFeed.Listener {
         this.session = session;
         this.settings = settings;
         this.feed = new RecordFeed(context, session.memory, session.caller, session::execute, settings.reset(), this);
-        this.window =
-                new AckWindow(session.sink.memory(), (partition, offset) -> uncommitted.put(key(partition), offset));
+        this.window = new AckWindow(session.sink.memory(), this::onAcked);
+        String memberId = context.uuids().get().toString();
+        this.transactional =
+                settings.transactional() ? new TransactionalOffsets(session, settings.group(), memberId) : null;
         this.group = new GroupCore(
                 settings.groupSettings(),
-                context.uuids().get().toString(),
+                memberId,
                 new GroupCore.Ports(
                         context.transports().group(settings.group(), session.caller, session::execute),
                         () -> List.of(context.self()),
@@ -87,6 +94,26 @@ final class GatewayMember implements RecordFeed.Listener {
 
     void join() {
         group.membership().subscribe(settings.subscription());
+    }
+
+    /** A transactional stream commits only a position that it reached after its last token, without a record. */
+    private void onAcked(PartitionPosition partition, Committed offset) {
+        if (transactional == null
+                || (offset.offset() == partition.offset
+                        && (offset.offset() != partition.tokenOffset || uncommittedStarts.contains(key(partition))))) {
+            uncommitted.put(key(partition), offset);
+        }
+    }
+
+    /** The ack token of a delivery that has records; empty unless the stream is transactional. */
+    String ackToken(long deliveryId, List<Range> ranges) {
+        if (transactional == null) {
+            return "";
+        }
+        ranges.stream()
+                .filter(range -> range.end > range.start)
+                .forEach(range -> uncommitted.remove(key(range.partition)));
+        return transactional.issueToken(deliveryId, ranges);
     }
 
     private void onSnapshot(GroupSnapshot latest) {
@@ -150,18 +177,31 @@ final class GatewayMember implements RecordFeed.Listener {
                         partition.name(), partition.topic().orElseThrow()))
                 .toList();
         positions.forEach(position -> owned.put(key(position), position));
-        group.offsets().fetch(partitions, Limits.TIMEOUT_MS, new ResponseListener<>() {
-            @Override
-            public void onResponse(Offsets offsets) {
-                positions.forEach(
-                        position -> startAt(position, offsets.committed().get(key(position))));
-            }
+        fetchOffsets(positions);
+    }
 
-            @Override
-            public void failed(FlotillaError error) {
-                throw error.exception();
-            }
-        });
+    private void fetchOffsets(List<PartitionPosition> positions) {
+        group.offsets()
+                .fetch(
+                        positions.stream().map(GatewayMember::key).toList(),
+                        Limits.TIMEOUT_MS,
+                        new ResponseListener<>() {
+                            @Override
+                            public void onResponse(Offsets offsets) {
+                                positions.forEach(position ->
+                                        startAt(position, offsets.committed().get(key(position))));
+                            }
+
+                            @Override
+                            public void failed(FlotillaError error) {
+                                if (error.code() != ErrorCode.REQUEST_TIMED_OUT) {
+                                    throw error.exception();
+                                }
+                                // An open transaction can hold an offset for longer. A lost coordinator ends the
+                                // membership instead.
+                                fetchOffsets(positions);
+                            }
+                        });
     }
 
     private void startAt(PartitionPosition position, @Nullable Committed committed) {
@@ -170,19 +210,26 @@ final class GatewayMember implements RecordFeed.Listener {
         }
         if (committed != null) {
             position.offset = committed.offset();
+            position.tokenOffset = committed.offset();
             position.epoch = committed.leaderEpoch().orElse(PartitionPosition.UNKNOWN);
         }
+        position.tokenBytes = transactional == null ? 0 : AckToken.charsMax(settings.group());
         feed.add(position);
     }
 
-    /** Commits a start at the latest offset. Otherwise the next owner would reset again and skip records. */
+    /**
+     * Commits a start at the latest offset. Otherwise the next owner would reset again and skip records. A
+     * transactional stream also commits a reset to a lower offset, so that its next token continues from the committed
+     * offset.
+     */
     @Override
     public void onReset(PartitionPosition partition) {
-        if (settings.reset() == ResetPolicy.LATEST) {
+        if (settings.reset() == ResetPolicy.LATEST
+                || (transactional != null && partition.offset < partition.tokenOffset)) {
+            uncommittedStarts.add(key(partition));
             window.add(
                     List.of(new Range(partition, partition.offset, partition.epoch)),
                     session.context.clock().nanos());
-            uncommittedStarts.add(key(partition));
         }
     }
 
@@ -204,12 +251,18 @@ final class GatewayMember implements RecordFeed.Listener {
                     .forEach(entry -> offsets.put(entry.getKey(), entry.getValue()));
             long deliveryId = offsets.size() == uncommitted.size() ? window.ackedDeliveryId() : committedDeliveryId;
             committing = true;
-            group.commits()
-                    .commit(
-                            LIFE,
-                            offsets,
-                            Limits.TIMEOUT_MS,
-                            errors -> session.execute(() -> onCommit(offsets, deliveryId, errors)));
+            if (transactional == null) {
+                group.commits()
+                        .commit(
+                                LIFE,
+                                offsets,
+                                Limits.TIMEOUT_MS,
+                                errors -> session.execute(() -> onCommit(offsets, deliveryId, errors)));
+            } else {
+                transactional.commitPositions(
+                        new TreeMap<>(Maps.asMap(offsets.keySet(), key -> Objects.requireNonNull(owned.get(key)))),
+                        errors -> onCommit(offsets, 0, errors));
+            }
         }
         return group.advance(now);
     }

@@ -1,6 +1,7 @@
 package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.transaction.TransactionErrors;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -78,6 +79,12 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
                 throw Limits.invalid("the first request must set subscribe");
             }
             SubscribeSettings settings = SubscribeSettings.of(request.getSubscribe());
+            if (settings.transactional()) {
+                TransactionErrors.checkFeatureLevel(context.image().get().featureLevel())
+                        .ifPresent(error -> {
+                            throw error.exception();
+                        });
+            }
             reserveState(0, List.of());
             subscriptionBytes = bytes;
             sink.memory().charge(bytes);
@@ -187,6 +194,9 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
             response.addAllRecords(delivery.records())
                     .setUnknownFields(delivery.encodedRecord())
                     .setDeliveryId(current.window().add(delivery.ranges(), now));
+            if (hasRecords) {
+                response.setAckToken(current.ackToken(response.getDeliveryId(), delivery.ranges()));
+            }
         }
         if (hasRecords || current.committedDeliveryId() > sentCommittedId || now - sentNanos >= KEEPALIVE_NANOS) {
             send(current, response);

@@ -18,6 +18,10 @@ final class PartitionPosition {
 
     /** Delivery stops before this offset. */
     long endOffset = Long.MAX_VALUE;
+    /** On a transactional stream, the group's committed offset once every ack token so far has been committed. */
+    long tokenOffset = UNKNOWN;
+    /** The bytes that the partition can add to a response's ack token; 0 if the stream is not transactional. */
+    int tokenBytes;
 
     PartitionPosition(PartitionName name, TopicId topic) {
         this.name = name;

@@ -20,7 +20,8 @@ record SubscribeSettings(
         int batchRecordsMax,
         int unackedRecordsMax,
         int ackTimeoutMs,
-        int messageBytesMax) {
+        int messageBytesMax,
+        boolean transactional) {
     /** The default of max.poll.interval.ms, which the Java consumer sends as its rebalance timeout. */
     private static final int REBALANCE_TIMEOUT_MS_MIN = 300_000;
 
@@ -41,7 +42,8 @@ record SubscribeSettings(
                 Limits.inRange("max_batch_records", request.getMaxBatchRecords(), 1, Limits.RESPONSE_RECORDS_MAX, 500),
                 Limits.inRange("max_unacked_records", request.getMaxUnackedRecords(), 1, 1_000_000, 5_000),
                 Limits.inRange("ack_timeout_ms", request.getAckTimeoutMs(), 1_000, 3_600_000, 60_000),
-                Limits.messageBytes(request.getMaxMessageBytes()));
+                Limits.messageBytes(request.getMaxMessageBytes()),
+                request.getTransactional());
     }
 
     GroupSettings groupSettings() {

@@ -23,6 +23,10 @@ final class AbortSignal {
         cancelled = true;
     }
 
+    boolean isCancelled() {
+        return cancelled;
+    }
+
     /** @param ordinal the request's position in the call */
     void onTokenRequestFailed(long ordinal) {
         firstFailed.accumulateAndGet(ordinal, Math::min);

@@ -44,16 +44,26 @@ final class LeaderStreams {
         this.clock = clock;
     }
 
-    /** @param previous the sequence of the batch that must precede these in the log; -1 for any */
+    /**
+     * @param previous the sequence of the batch that must precede these in the log; -1 for any
+     * @param transactionalId unless empty, sequences are contiguous and {@code previous} is ignored
+     */
     void send(
             Endpoint leader,
             ProduceTransport.Destination destination,
             ByteBuffer batches,
             long previous,
+            String transactionalId,
             int timeoutMs,
             ResponseHandler handler) {
         var command = new ProduceTransport.ProduceCommand(
-                nextCorrelationId++, destination, Acks.ALL, timeoutMs, batches, OptionalLong.of(previous));
+                nextCorrelationId++,
+                destination,
+                Acks.ALL,
+                timeoutMs,
+                batches,
+                transactionalId.isEmpty() ? OptionalLong.of(previous) : OptionalLong.empty(),
+                transactionalId);
         streams.computeIfAbsent(leader, LeaderStream::new).send(command, handler);
     }
 

@@ -64,7 +64,7 @@ final class OrderedSession implements PublishSession {
         this.number = number;
     }
 
-    private static CallContext withMargin(CallContext caller, long nowNanos) {
+    static CallContext withMargin(CallContext caller, long nowNanos) {
         long deadlineNanos = caller.deadlineNanos();
         return deadlineNanos == Long.MAX_VALUE
                 ? caller
@@ -78,7 +78,7 @@ final class OrderedSession implements PublishSession {
         boolean hasToken = !request.getProducerToken().isEmpty();
         PendingPublish pending = new PendingPublish(abort, requests++, hasToken, limited.deadlineNanos());
         try {
-            PublishValidator.checkFields(request);
+            PublishValidator.checkFields(request, context.image().get());
             checkActive(pending);
             admit(request, hasToken ? ProducerToken.parse(request.getProducerToken()) : null, limited, pending);
         } catch (FlotillaException e) {
@@ -134,12 +134,12 @@ final class OrderedSession implements PublishSession {
         CompletableFuture<TopicImage> lookup =
                 context.topics().resolve(name, requiredPartition(request, token), AclOperation.WRITE, limited);
         if (lookup.isCompletedExceptionally()) {
-            topic(name, lookup); // throws for an invalid name, which may be too long to keep
+            topic(context, name, lookup); // throws for an invalid name, which may be too long to keep
         }
         long stickiness = ((long) number << 32) + bytes / STICKY_BYTES;
         bytes += request.getSerializedSize();
-        Consumer<PublishRequest> route =
-                parsed -> router.route(parsed, token, topic(name, lookup), caller.principal(), stickiness, pending);
+        Consumer<PublishRequest> route = parsed ->
+                router.route(parsed, token, topic(context, name, lookup), caller.principal(), stickiness, pending);
         CompletableFuture<Void> otherProducer =
                 register(name, token == null ? BatchLayout.NO_PRODUCER_ID : token.producerId(), pending);
         if (allRouted.isDone() && lookup.isDone() && otherProducer.isDone()) {
@@ -164,7 +164,7 @@ final class OrderedSession implements PublishSession {
     }
 
     /** Returns the topic even if the lookup failed for a missing partition, so that validation can name the record. */
-    private TopicImage topic(String name, CompletableFuture<TopicImage> lookup) {
+    static TopicImage topic(GatewayContext context, String name, CompletableFuture<TopicImage> lookup) {
         try {
             return lookup.join();
         } catch (CompletionException e) {

@@ -48,6 +48,7 @@ final class PartitionWriter {
     private final LeaderStreams streams;
     private final PartitionId partition;
     private final LongSupplier producerId;
+    private final String transactionalId;
     private final Backoff backoff;
 
     /** Oldest first; their batches precede the queued ones. */
@@ -62,17 +63,23 @@ final class PartitionWriter {
     private long retryAtNanos;
     private String delayReason = NO_RESPONSE;
 
-    /** @param producerId negative until it is allocated */
+    /**
+     * @param producerId negative until it is allocated
+     * @param transactionalId empty unless the batches are transactional; those are sent one at a time, because they
+     *     cannot name the batch before them
+     */
     PartitionWriter(
             GatewayContext context,
             LeaderStreams streams,
             PartitionId partition,
             LongSupplier producerId,
+            String transactionalId,
             RandomGenerator random) {
         this.context = context;
         this.streams = streams;
         this.partition = partition;
         this.producerId = producerId;
+        this.transactionalId = transactionalId;
         this.backoff = new Backoff(BACKOFF, random);
         this.progressNanos = context.clock().nanos();
     }
@@ -150,6 +157,7 @@ final class PartitionWriter {
             boolean fits = taken.isEmpty()
                     ? attempts.size() < (next.isSentAlone() ? IN_FLIGHT_MAX : IN_FLIGHT_COALESCING)
                     : !taken.get(0).isSentAlone() && !next.isSentAlone() && bytes <= BatchEncoder.BATCH_BYTES_MAX;
+            fits &= transactionalId.isEmpty() || (attempts.isEmpty() && taken.isEmpty());
             if (!fits || next.sequence() <= last) { // a resent sequence waits until nothing is in flight
                 break;
             }
@@ -191,7 +199,7 @@ final class PartitionWriter {
         attempts.add(attempt);
         int timeoutMs = (int) Math.min(ATTEMPT_TIMEOUT_MS_MAX, TimeUnit.NANOSECONDS.toMillis(remainingNanos) + 1);
         var destination = new ProduceTransport.Destination(partition.topic(), partition.partition(), leaderEpoch);
-        streams.send(leader, destination, bytes, previous, timeoutMs, attempt);
+        streams.send(leader, destination, bytes, previous, transactionalId, timeoutMs, attempt);
     }
 
     /** Returns unfinished batches to the queue in their order. Outstanding responses will be ignored. */

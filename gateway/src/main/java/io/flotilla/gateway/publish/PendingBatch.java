@@ -4,6 +4,7 @@ import com.google.common.primitives.ImmutableIntArray;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.SparseSequence;
 import java.nio.ByteBuffer;
@@ -88,6 +89,12 @@ final class PendingBatch {
         if (sequence == SparseSequence.NONE) {
             sequence = sequences.getAsLong();
         }
+    }
+
+    /** Makes the batch transactional. Call it before the batch is submitted. */
+    void joinTransaction(int producerEpoch, int baseSequence) {
+        sequence = SparseSequence.of(producerEpoch, baseSequence);
+        BatchPatch.transactional(BatchView.at(entry, 0), true);
     }
 
     /** Returns the bytes to send, which are the same in every attempt. */

@@ -9,6 +9,7 @@ import io.flotilla.proto.v1.Error;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.PublishResult;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,11 @@ final class PendingPublish {
     @Nullable
     FlotillaError abortReason() {
         return abort.reason(ordinal, hasToken);
+    }
+
+    /** The error of the first batch that failed. Call it once the response has an error. */
+    FlotillaError firstError() {
+        return Objects.requireNonNull(firstError);
     }
 
     /** Fails a request that was not started. */

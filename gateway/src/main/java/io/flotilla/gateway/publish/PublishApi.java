@@ -25,7 +25,7 @@ public final class PublishApi {
             "timed out waiting for the controller to create a producer token; retry, or check the quorum");
 
     /** The tag and length of an empty record. */
-    private static final int RECORD_BYTES_MIN = 2;
+    static final int RECORD_BYTES_MIN = 2;
 
     private final GatewayContext context;
     private final PublishRouter router;
@@ -44,7 +44,7 @@ public final class PublishApi {
     public CompletableFuture<CreateProducerTokenResponse> createToken(
             CreateProducerTokenRequest request, CallContext caller) {
         try {
-            PublishValidator.checkWritable(request.getTopic());
+            PublishValidator.checkWritable(request.getTopic(), context.image().get());
             context.topics().authorize(request.getTopic(), AclOperation.WRITE, caller); // before allocating an id
         } catch (FlotillaException e) {
             return CompletableFuture.failedFuture(e);

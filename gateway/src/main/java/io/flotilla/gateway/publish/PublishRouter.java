@@ -2,11 +2,13 @@ package io.flotilla.gateway.publish;
 
 import io.flotilla.client.internal.batch.Murmur2;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicSettings;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.SparseSequence;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.TransactionalProducer;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -43,6 +45,18 @@ final class PublishRouter {
             String principal,
             long stickiness,
             PendingPublish pending) {
+        List<PendingBatch> batches = encode(request, token, topic, stickiness, pending);
+        submit(principal, token == null ? BatchLayout.NO_PRODUCER_ID : token.producerId(), null, topic.id(), batches);
+    }
+
+    /** The first half of {@link #route}. Returns the batches by partition, and in request order within each. */
+    List<PendingBatch> encode(
+            PublishRequest request,
+            @Nullable ProducerToken token,
+            TopicImage topic,
+            long stickiness,
+            PendingPublish pending) {
+        PublishValidator.checkWritable(topic.name(), context.image().get()); // the lookup may have awaited metadata
         TopicSettings settings = topic.settings();
         int partitions = topic.partitions().size();
         BatchEncoder.Layout layout;
@@ -73,9 +87,17 @@ final class PublishRouter {
         pending.start(
                 request.getRecordsCount(),
                 layout.partitions() < partitions ? newToken(producerId, topic).encode() : "");
-        int loop = Math.floorMod(
-                topic.id().hashCode() + producerId, context.loops().size());
-        context.loop(loop).execute(() -> shard(loop, principal).submit(producerId, topic.id(), batches));
+        return batches;
+    }
+
+    void submit(
+            String principal,
+            long producerId,
+            @Nullable TransactionalProducer transaction,
+            TopicId topic,
+            List<PendingBatch> batches) {
+        int loop = Math.floorMod(topic.hashCode() + producerId, context.loops().size());
+        context.loop(loop).execute(() -> shard(loop, principal).submit(producerId, transaction, topic, batches));
     }
 
     /** Returns the principal's shard, creating it if necessary, after removing the loop's idle shards. */

@@ -7,6 +7,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.record.BatchLayout;
+import io.flotilla.proto.v1.TransactionalProducer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ final class PublishShard {
     /** Equals the default producer.id.expiration.ms, so partitions can evict a shard's id before it gets a new one. */
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    private record WriterKey(long producerId, PartitionId partition) {}
+    private record WriterKey(long producerId, @Nullable TransactionalProducer transaction, PartitionId partition) {}
 
     private final GatewayContext context;
     private final ControlLoop loop;
@@ -50,15 +51,16 @@ final class PublishShard {
         this.random = context.newRandom();
     }
 
-    /** @param producerId the id in the request's token; -1 without one */
-    void submit(long producerId, TopicId topic, List<PendingBatch> batches) {
+    /** @param producerId the id in the request's token, or that of its transaction; -1 without either */
+    void submit(
+            long producerId, @Nullable TransactionalProducer transaction, TopicId topic, List<PendingBatch> batches) {
         lastSubmitNanos = context.clock().nanos();
         if (writers.isEmpty()) {
             loop.after(TICK_NANOS, this::tick);
         }
         for (PendingBatch batch : batches) {
             batch.assignSequenceIfAbsent(() -> nextSharedSequence++);
-            WriterKey key = new WriterKey(producerId, new PartitionId(topic, batch.partition()));
+            WriterKey key = new WriterKey(producerId, transaction, new PartitionId(topic, batch.partition()));
             writers.computeIfAbsent(key, this::newWriter).add(batch);
         }
     }
@@ -69,7 +71,9 @@ final class PublishShard {
 
     private PartitionWriter newWriter(WriterKey key) {
         LongSupplier id = key.producerId() == BatchLayout.NO_PRODUCER_ID ? this::sharedProducerId : key::producerId;
-        return new PartitionWriter(context, streams, key.partition(), id, random);
+        String transactionalId =
+                key.transaction() == null ? "" : key.transaction().getTransactionalId();
+        return new PartitionWriter(context, streams, key.partition(), id, transactionalId, random);
     }
 
     private long sharedProducerId() {

@@ -4,30 +4,35 @@ import io.flotilla.broker.log.TimestampBounds;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.LogSettings;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.TransactRequest;
+import io.flotilla.proto.v1.TransactTopic;
+import java.util.HashSet;
+import java.util.Set;
 
 /** Checks a request before any of it is sent. Throws {@link FlotillaException} with the outcome NOT_APPLIED. */
 public final class PublishValidator {
     public static final int RECORDS_MAX = 10_000;
+    public static final int TOPICS_MAX = 100;
+    public static final int ACK_TOKENS_MAX = 1_000;
     private static final int TIMEOUT_MS_MAX = 300_000;
 
     private PublishValidator() {}
 
-    /** The checks that need no metadata. */
-    static void checkFields(PublishRequest request) {
-        checkWritable(request.getTopic());
+    /** The checks that need no topic lookup. */
+    static void checkFields(PublishRequest request, MetadataImage image) {
+        checkWritable(request.getTopic(), image);
         int count = request.getRecordsCount();
         if (count == 0 || count > RECORDS_MAX) {
             throw invalid("the request has " + count + " records; send 1 to " + RECORDS_MAX);
         }
-        if (request.getTimeoutMs() < 0 || request.getTimeoutMs() > TIMEOUT_MS_MAX) {
-            throw invalid("timeout_ms " + request.getTimeoutMs() + " is not in 0.." + TIMEOUT_MS_MAX);
-        }
+        checkTimeout(request.getTimeoutMs());
         if (request.getProducerToken().isEmpty() == request.hasSequence()) {
             throw invalid(
                     request.hasSequence()
@@ -40,8 +45,52 @@ public final class PublishValidator {
         }
     }
 
-    static void checkWritable(String topic) {
-        if (InternalTopics.contains(topic)) {
+    /** The checks that need no topic lookup, except those of the ack tokens' content. */
+    static void checkFields(TransactRequest request, MetadataImage image) {
+        checkTimeout(request.getTimeoutMs());
+        checkCount("topics", request.getTopicsCount(), TOPICS_MAX);
+        checkCount("ack_tokens", request.getAckTokensCount(), ACK_TOKENS_MAX);
+        checkCount("records", recordCount(request), RECORDS_MAX);
+        if (recordCount(request) == 0 && request.getAckTokensCount() == 0) {
+            throw invalid("the request is empty; send a record or an ack token");
+        }
+        if (request.getTransactionalId().isEmpty() == request.hasSequence()
+                || (!request.hasSequence() && request.getAckTokensCount() == 0)) {
+            throw invalid("set both transactional_id and sequence; with ack_tokens, you may omit both");
+        }
+        if (request.getSequence() < 0) {
+            throw invalid("sequence is " + request.getSequence() + "; it must be at least 0");
+        }
+        Set<String> names = new HashSet<>();
+        for (TransactTopic topic : request.getTopicsList()) {
+            checkWritable(topic.getTopic(), image);
+            if (!names.add(topic.getTopic())) {
+                throw invalid(TopicName.validate(topic.getTopic())
+                        .orElse("topic '" + topic.getTopic() + "' is listed twice; put its records in one entry"));
+            }
+        }
+    }
+
+    public static int recordCount(TransactRequest request) {
+        return request.getTopicsList().stream()
+                .mapToInt(TransactTopic::getRecordsCount)
+                .sum();
+    }
+
+    private static void checkCount(String what, int count, int max) {
+        if (count > max) {
+            throw invalid("the request has " + count + " " + what + "; send at most " + max);
+        }
+    }
+
+    private static void checkTimeout(int timeoutMs) {
+        if (timeoutMs < 0 || timeoutMs > TIMEOUT_MS_MAX) {
+            throw invalid("timeout_ms " + timeoutMs + " is not in 0.." + TIMEOUT_MS_MAX);
+        }
+    }
+
+    static void checkWritable(String topic, MetadataImage image) {
+        if (image.isInternalTopic(topic)) {
             throw error(
                     ErrorCode.INVALID_TOPIC_EXCEPTION,
                     "topic '" + topic + "' is internal; only brokers can write to it");

@@ -15,9 +15,15 @@ import io.flotilla.gateway.cluster.Transports;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.CommitOffsetsResponse;
+import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -34,6 +40,8 @@ public record GrpcTransports(
         Supplier<MetadataImage> image,
         CoordinatorLocator coordinators)
         implements Transports {
+    private static final long COMMIT_TIMEOUT_MS = 5_000;
+
     @Override
     public WatchTransport watch(CallContext caller, Executor loop) {
         return new LocalWatchTransport(metadata, image, caller, loop);
@@ -52,6 +60,31 @@ public record GrpcTransports(
     @Override
     public GroupTransport group(String group, CallContext caller, Executor loop) {
         return new GrpcGroupTransport(new CallerChannels(channels, caller, ignored -> coordinator(group)), loop);
+    }
+
+    @Override
+    public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
+        Endpoint target = coordinator(request.getGroup());
+        var result = new CompletableFuture<CommitOffsetsResponse>();
+        GroupsServiceGrpc.newStub(channels.to(target))
+                .withInterceptors(new ForwardingInterceptor(caller, target))
+                .withDeadlineAfter(COMMIT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .commitOffsets(request, new StreamObserver<>() {
+                    @Override
+                    public void onNext(CommitOffsetsResponse response) {
+                        result.complete(response);
+                    }
+
+                    @Override
+                    public void onError(Throwable failure) {
+                        channels.discardIfFailed(target);
+                        result.completeExceptionally(failure);
+                    }
+
+                    @Override
+                    public void onCompleted() {}
+                });
+        return result;
     }
 
     /** Falls back to this broker if there is no coordinator; it creates the offsets topic or returns an error. */

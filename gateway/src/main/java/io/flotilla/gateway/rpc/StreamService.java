@@ -4,22 +4,27 @@ import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.consume.ConsumeSession;
 import io.flotilla.gateway.consume.StreamSession;
+import io.flotilla.gateway.publish.PendingTransact;
 import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.gateway.publish.TransactApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.proto.v1.TransactRequest;
+import io.flotilla.proto.v1.TransactResponse;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Serves {@link PublishApi} and {@link ConsumeApi} over gRPC. */
+/** Serves {@link PublishApi}, {@link TransactApi} and {@link ConsumeApi} over gRPC. */
 public final class StreamService {
     static final FlotillaError NO_REQUEST =
             FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, "the call has no request message; send exactly one");
@@ -27,16 +32,63 @@ public final class StreamService {
     private StreamService() {}
 
     public static ServerServiceDefinition definition(
-            PublishApi publish, ConsumeApi consume, String listener, Clock clock) {
+            PublishApi publish, TransactApi transact, ConsumeApi consume, String listener, Clock clock) {
         ServiceBuilder service = new ServiceBuilder(StreamServiceGrpc.getServiceDescriptor(), listener, clock);
         for (var method : List.of(StreamServiceGrpc.getPublishMethod(), StreamServiceGrpc.getPublishStreamMethod())) {
             service.stream(
                     method, (call, caller) -> new PublishCall(call, publish.open(caller), publish::overheadBytesMax));
         }
         service.cancellable(StreamServiceGrpc.getCreateProducerTokenMethod(), publish::createToken);
+        service.stream(
+                StreamServiceGrpc.getTransactMethod(), (call, caller) -> new TransactCall(call, caller, transact));
         service.stream(StreamServiceGrpc.getReadMethod(), (call, caller) -> new ReadCall(call, caller, consume));
         service.stream(StreamServiceGrpc.getConsumeMethod(), (call, caller) -> new ConsumeCall(call, caller, consume));
         return service.build();
+    }
+
+    private static final class TransactCall extends ServerCall.Listener<TransactRequest> {
+        private final CallSink<TransactResponse> sink;
+        private final CallContext caller;
+        private final TransactApi api;
+        private @Nullable PendingTransact pending;
+
+        TransactCall(ServerCall<TransactRequest, TransactResponse> call, CallContext caller, TransactApi api) {
+            this.sink = new CallSink<>(call);
+            this.caller = caller;
+            this.api = api;
+            sink.memory().reserveOverhead(TransactApi::overheadBytesMax);
+            call.request(1);
+        }
+
+        @Override
+        public void onMessage(TransactRequest request) {
+            sink.memory().charge(sink.memory().shrinkOverhead(api.overheadBytes(request)));
+            Runnable releaseRequest = sink.memory().retainRequest();
+            pending = api.transact(request, caller);
+            var unused = pending.response().whenComplete((response, failure) -> {
+                releaseRequest.run();
+                if (failure == null) {
+                    sink.send(response);
+                    sink.complete();
+                } else {
+                    sink.fail(StatusErrors.ofFailure(failure));
+                }
+            });
+        }
+
+        @Override
+        public void onHalfClose() {
+            if (pending == null) {
+                sink.fail(NO_REQUEST);
+            }
+        }
+
+        @Override
+        public void onCancel() {
+            if (pending != null) {
+                pending.cancel();
+            }
+        }
     }
 
     private static final class ReadCall extends ServerCall.Listener<ReadRequest> {

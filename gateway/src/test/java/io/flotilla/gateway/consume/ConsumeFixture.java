@@ -25,6 +25,8 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.CommitOffsetsResponse;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
@@ -186,6 +188,11 @@ final class ConsumeFixture extends ManualLoop implements Transports {
     @Override
     public FetchTransport fetch(CallContext caller, Executor loop) {
         return leader.transport(loop);
+    }
+
+    @Override
+    public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
+        throw new AssertionError("TransactTest covers transactional streams");
     }
 
     @Override

@@ -31,6 +31,8 @@ import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.SparseSequence;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.CommitOffsetsResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -165,6 +167,11 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     @Override
     public FetchTransport fetch(CallContext caller, Executor loop) {
         throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
+        throw new AssertionError("publishers do not commit offsets");
     }
 
     @Override

@@ -109,7 +109,9 @@ public enum ErrorCode {
     TRANSACTIONAL_ID_AUTHORIZATION_FAILED(53, PERMISSION_DENIED, false),
     UNSTABLE_OFFSET_COMMIT(88, UNAVAILABLE, true),
     TRANSACTIONAL_ID_NOT_FOUND(105, NOT_FOUND, false),
-    TRANSACTION_ABORTABLE(120, FAILED_PRECONDITION, false);
+    TRANSACTION_ABORTABLE(120, FAILED_PRECONDITION, false),
+    /** A conditional offset commit found another committed offset than it expected. Flotilla's own. */
+    OFFSET_MISMATCH(10003, FAILED_PRECONDITION, false);
 
     private static final Map<Integer, ErrorCode> BY_NUMBER = new TreeMap<>();
 

@@ -88,7 +88,12 @@ public final class GroupMessages {
                 message.getPartition(),
                 OptionalLong.of(message.getOffset()),
                 message.hasLeaderEpoch() ? OptionalInt.of(message.getLeaderEpoch()) : OptionalInt.empty(),
-                message.getMetadata());
+                message.getMetadata(),
+                message.hasExpected()
+                        ? Optional.of(new OffsetCommit.Expected(
+                                message.getExpected().getMin(),
+                                message.getExpected().getMax()))
+                        : Optional.empty());
     }
 
     static OffsetCommit.Entry entry(OffsetToReset message) {

@@ -36,6 +36,11 @@ public record OffsetCommit(
         return new OffsetCommit(group, memberId, instanceId, memberEpoch, others, kafka);
     }
 
+    /** Whether every offset is conditional. Owning the partitions then replaces the member epoch as the fence. */
+    public boolean isConditional() {
+        return offsets.stream().allMatch(entry -> entry.expected().isPresent());
+    }
+
     public OffsetCommit {
         offsets = List.copyOf(offsets);
     }
@@ -46,11 +51,24 @@ public record OffsetCommit(
      * @param offset the next offset to read; absent deletes the committed offset
      * @param leaderEpoch the epoch of the last record that was read
      * @param metadata at most offset.metadata.max.bytes characters
+     * @param expected makes the commit conditional
      */
     public record Entry(
-            NamedTopic topic, int partition, OptionalLong offset, OptionalInt leaderEpoch, String metadata) {
+            NamedTopic topic,
+            int partition,
+            OptionalLong offset,
+            OptionalInt leaderEpoch,
+            String metadata,
+            Optional<Expected> expected) {
+        public Entry(NamedTopic topic, int partition, OptionalLong offset, OptionalInt leaderEpoch, String metadata) {
+            this(topic, partition, offset, leaderEpoch, metadata, Optional.empty());
+        }
+
         public Entry withoutOffset() {
-            return new Entry(topic, partition, OptionalLong.empty(), leaderEpoch, metadata);
+            return new Entry(topic, partition, OptionalLong.empty(), leaderEpoch, metadata, expected);
         }
     }
+
+    /** The inclusive range in which the committed offset must be; -1 stands for none. */
+    public record Expected(long min, long max) {}
 }

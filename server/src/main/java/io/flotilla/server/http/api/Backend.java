@@ -7,10 +7,12 @@ import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.gateway.publish.TransactApi;
 
 /** The parts of a running broker that the HTTP API calls. */
 public record Backend(
         PublishApi publish,
+        TransactApi transact,
         ConsumeApi consume,
         MetadataApi metadata,
         GroupApi groups,

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** The routes under {@code /v1}, and the checks that every request to them passes. Thread-safe. */
 public final class HttpApi {
     private static final String RECORDS = "/v1/topics/{topic}/records";
+    private static final String TRANSACTIONS = "/v1/transactions";
 
     private final HttpApiConfig config;
     private final boolean broker;
@@ -57,6 +58,7 @@ public final class HttpApi {
                 route("POST", RECORDS, List.of("encoding"), PublishRoutes::publish),
                 route("GET", RECORDS, ReadRoute.PARAMETERS, read::read),
                 route("POST", "/v1/topics/{topic}/producer-tokens", List.of(), PublishRoutes::createToken),
+                route("POST", TRANSACTIONS, List.of("encoding"), PublishRoutes::transact),
                 route("GET", "/v1/topics", List.of(), DescribeRoutes::topics),
                 route("GET", "/v1/topics/{topic}", List.of(), DescribeRoutes::topic),
                 route("POST", "/v1/topics", List.of(), AdminRoutes::createTopic),
@@ -102,7 +104,7 @@ public final class HttpApi {
                                 "a " + method + " request takes no body; use query parameters, or POST to publish");
                     }
                     exchange.admit(caller);
-                    if (path.equals(RECORDS)) {
+                    if (path.equals(RECORDS) || path.equals(TRANSACTIONS)) {
                         applyQuota(
                                 exchange,
                                 caller,

@@ -15,6 +15,8 @@ import io.flotilla.gateway.publish.PublishValidator;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.TransactRequest;
+import io.flotilla.proto.v1.TransactTopic;
 import io.flotilla.server.http.HttpException;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -26,19 +28,25 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Parses the body of a publish request strictly. It follows the schema token by token and never skips a value, so
- * nesting beyond the schema's five levels fails at its first bracket. A null field counts as absent.
+ * Parses the body of a publish or transact request strictly. It follows the schema token by token and never skips a
+ * value, so nesting beyond the schema's levels fails at its first bracket. A null field counts as absent.
  */
 final class PublishParser {
     private static final int RECORDS_MAX = PublishValidator.RECORDS_MAX;
     private static final int HEADERS_MAX = 100_000;
     private static final String EXAMPLE = "{\"records\":[{\"key\":\"k\",\"value\":\"v\"}]}";
+    private static final String TOPIC_EXAMPLE = "{\"topic\":\"t\",\"records\":[{\"value\":\"v\"}]}";
+    private static final String TRANSACTION_EXAMPLE =
+            "{\"transactional_id\":\"id\",\"sequence\":1,\"topics\":[" + TOPIC_EXAMPLE + "]}";
     private static final ByteString BOM = ByteString.copyFromUtf8("\uFEFF");
     private static final String BASE64 = "_base64";
     private static final List<String> REQUEST_FIELDS = List.of("records", "producer_token", "sequence", "timeout_ms");
+    private static final List<String> TRANSACTION_FIELDS =
+            List.of("transactional_id", "sequence", "topics", "ack_tokens", "timeout_ms");
     private static final List<String> RECORD_FIELDS =
             List.of("key", "value", "key_base64", "value_base64", "headers", "partition", "timestamp_ms");
     private static final List<String> HEADER_FIELDS = List.of("key", "value", "value_base64");
@@ -54,10 +62,15 @@ final class PublishParser {
 
     private final JsonParser json;
     private final boolean base64;
+    private int recordCount;
     private int headerCount;
 
     private interface FieldReader {
         void read(String name) throws IOException;
+    }
+
+    private interface RequestReader<T> {
+        T read(PublishParser parser) throws IOException;
     }
 
     private PublishParser(JsonParser json, boolean base64) {
@@ -67,6 +80,19 @@ final class PublishParser {
 
     /** Throws an HttpException with the position of the first error. */
     static PublishRequest parse(String topic, ByteString body, boolean base64) {
+        return parse(
+                body,
+                base64,
+                EXAMPLE,
+                parser -> parser.request().setTopic(topic).build());
+    }
+
+    /** Throws an HttpException with the position of the first error. */
+    static TransactRequest parseTransaction(ByteString body, boolean base64) {
+        return parse(body, base64, TRANSACTION_EXAMPLE, PublishParser::transaction);
+    }
+
+    private static <T> T parse(ByteString body, boolean base64, String example, RequestReader<T> reader) {
         if (!body.isValidUtf8()) {
             ByteBuffer bytes = body.asReadOnlyByteBuffer().slice();
             UTF_8.newDecoder().decode(bytes, CharBuffer.allocate(body.size()), true);
@@ -78,16 +104,16 @@ final class PublishParser {
         ByteString text = body.startsWith(BOM) ? body.substring(BOM.size()) : body;
         // Given bytes instead of a reader, Jackson would guess the encoding.
         try (JsonParser json = FACTORY.createParser(new InputStreamReader(text.newInput(), UTF_8))) {
-            return new PublishParser(json, base64).document().setTopic(topic).build();
+            return new PublishParser(json, base64).document(example, reader);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private PublishRequest.Builder document() throws IOException {
+    private <T> T document(String example, RequestReader<T> reader) throws IOException {
         try {
             json.nextToken();
-            PublishRequest.Builder request = request();
+            T request = reader.read(this);
             if (json.nextToken() != null) {
                 throw invalid("data follows the request; send one object with all records in its records array");
             }
@@ -99,7 +125,7 @@ final class PublishParser {
             throw HttpException.invalid(
                     400,
                     "invalid JSON at " + place(Objects.requireNonNullElse(e.getLocation(), json.currentLocation()))
-                            + ": " + problem + "; send UTF-8 JSON such as " + EXAMPLE);
+                            + ": " + problem + "; send UTF-8 JSON such as " + example);
         }
     }
 
@@ -107,7 +133,7 @@ final class PublishParser {
         PublishRequest.Builder request = PublishRequest.newBuilder();
         object(REQUEST_FIELDS, EXAMPLE, name -> {
             switch (name) {
-                case "records" -> records(request);
+                case "records" -> records(request::addRecords);
                 case "producer_token" -> request.setProducerToken(text());
                 case "sequence" -> request.setSequence(integer(Long.MAX_VALUE));
                 default -> request.setTimeoutMs((int) integer(Integer.MAX_VALUE));
@@ -119,10 +145,45 @@ final class PublishParser {
         return request;
     }
 
-    private void records(PublishRequest.Builder request) throws IOException {
+    private TransactRequest transaction() throws IOException {
+        TransactRequest.Builder request = TransactRequest.newBuilder();
+        object(TRANSACTION_FIELDS, TRANSACTION_EXAMPLE, name -> {
+            switch (name) {
+                case "transactional_id" -> request.setTransactionalId(text());
+                case "sequence" -> request.setSequence(integer(Long.MAX_VALUE));
+                case "topics" -> array(name, PublishValidator.TOPICS_MAX, unused -> topic(request.addTopicsBuilder()));
+                case "ack_tokens" ->
+                    array(name, PublishValidator.ACK_TOKENS_MAX, unused -> request.addAckTokens(text()));
+                default -> request.setTimeoutMs((int) integer(Integer.MAX_VALUE));
+            }
+        });
+        return request.build();
+    }
+
+    private void topic(TransactTopic.Builder topic) throws IOException {
+        object(List.of("topic", "records"), TOPIC_EXAMPLE, name -> {
+            if (name.equals("topic")) {
+                topic.setTopic(text());
+            } else {
+                records(topic::addRecords);
+            }
+        });
+    }
+
+    private void array(String name, int countMax, FieldReader element) throws IOException {
+        expect(JsonToken.START_ARRAY, "an array");
+        for (int count = 1; json.nextToken() != JsonToken.END_ARRAY; count++) {
+            if (count > countMax) {
+                throw invalid("more than " + countMax + " " + name + "; split the request");
+            }
+            element.read(name);
+        }
+    }
+
+    private void records(Consumer<PublishRecord.Builder> add) throws IOException {
         expect(JsonToken.START_ARRAY, "an array of records");
         while (json.nextToken() != JsonToken.END_ARRAY) {
-            if (request.getRecordsCount() == RECORDS_MAX) {
+            if (++recordCount > RECORDS_MAX) {
                 throw invalid("more than " + RECORDS_MAX + " records; split the request");
             }
             PublishRecord.Builder record = PublishRecord.newBuilder();
@@ -135,7 +196,7 @@ final class PublishParser {
                     default -> record.setTimestampMs(integer(Long.MAX_VALUE));
                 }
             });
-            request.addRecords(record);
+            add.accept(record);
         }
     }
 

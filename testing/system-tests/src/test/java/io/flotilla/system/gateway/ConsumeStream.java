@@ -60,6 +60,13 @@ final class ConsumeStream implements StreamObserver<ConsumeResponse>, AutoClosea
         return records();
     }
 
+    /** The responses that have records. */
+    List<ConsumeResponse> deliveries() {
+        return responses.stream()
+                .filter(response -> response.getDeliveryId() > 0)
+                .toList();
+    }
+
     /** The number of partitions in the last assignment; -1 before the first. */
     int assigned() {
         return responses.stream()

@@ -44,6 +44,10 @@ public final class StubClient implements AutoCloseable {
         this.channel = ManagedChannelBuilder.forTarget(endpoint).usePlaintext().build();
     }
 
+    public ManagedChannel channel() {
+        return channel;
+    }
+
     public AdminServiceGrpc.AdminServiceBlockingStub admin() {
         return AdminServiceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
