@@ -21,16 +21,17 @@
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
 #   --base-port PORT  first of 200 ports used by the nodes (default 29000)
-#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and e2e-*, otherwise
-#                     replicated,kafka)
+#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and e2e-*,
+#                     synced,kafka for *txn-*, otherwise replicated,kafka)
 #   --jvm-option=OPT  JVM option for the nodes and clients of both systems; repeatable
 #   --output FILE     append one JSON object per round
 #
-# For produce-*, consume-*, ack-*, e2e-*, kafka-produce*, kafka-consume* and kafka-tail-*:
+# For produce-*, consume-*, ack-*, e2e-*, *txn-*, kafka-produce*, kafka-consume* and kafka-tail-*:
 #   --warm-up S       seconds of load before measuring (default 60, at most 3600)
 #   --duration S      seconds to measure (default 20, at most 3600)
 #   --partitions N    override the partition count (at most 10000)
-#   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*
+#   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*;
+#                     multiplies the producers of *txn-*
 #   --rate N          override the records per second of ack-*, e2e-* and kafka-tail-* (at most 1000000)
 #   --secure          mutual TLS on every port, and ACLs; needs openssl
 #   --acls N          with --secure, add this many ACLs of other principals (at most 99000)

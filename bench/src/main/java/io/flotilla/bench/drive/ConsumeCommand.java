@@ -37,7 +37,9 @@ final class ConsumeCommand implements Callable<Integer> {
         }
         try (LoadConsumer consumer = options.stub
                 ? new StubConsumer(options.firstBroker(), options.topic)
-                : options.system.client().consumer(options.bootstrap, options.topic, options.partitions, value -> {})) {
+                : options.system
+                        .client()
+                        .consumer(options.bootstrap, options.topic, options.partitions, Map.of(), value -> {})) {
             if (phases.isTimed()) {
                 phases.run(seconds -> read(consumer, seconds));
             } else {

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             ProduceCommand.class,
             ConsumeCommand.class,
+            TransactCommand.class,
             PerfTestCommand.class,
             FirstAckCommand.class,
             AdminCommand.class,

@@ -89,7 +89,8 @@ final class ProduceCommand implements Callable<Integer> {
                                 : client.producer(options.bootstrap, options.topic, settings));
             }
             for (int i = 0; i < consumerCount; i++) {
-                consumers.add(client.consumer(options.bootstrap, options.topic, options.partitions, this::onDelivery));
+                consumers.add(client.consumer(
+                        options.bootstrap, options.topic, options.partitions, Map.of(), this::onDelivery));
                 consumers.get(i).awaitRecords(); // the record written by first-ack
             }
             if (!phases.isTimed()) {

@@ -46,8 +46,40 @@ public final class FlotillaLoad implements LoadClient {
     }
 
     @Override
-    public LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener) {
-        Consumer consumer = new Consumer(ClientConfig.of(bootstrap, Map.of()));
+    public LoadTransactions transactions(String bootstrap, String topic, String transactionalId) {
+        Map<String, String> config = ClientConfig.of(bootstrap, Map.of("transactional.id", transactionalId));
+        Producer producer = new Producer(config);
+        producer.initTransactions();
+        return new LoadTransactions() {
+            @Override
+            public void transact(List<byte[]> values, boolean commit) {
+                producer.beginTransaction();
+                for (int partition = 0; partition < values.size(); partition++) {
+                    var unused = producer.send(new ProducerRecord(topic, partition, null, values.get(partition)));
+                }
+                if (commit) {
+                    producer.commitTransaction();
+                } else {
+                    producer.flush();
+                    producer.abortTransaction();
+                }
+            }
+
+            @Override
+            public void close() {
+                producer.close();
+            }
+        };
+    }
+
+    @Override
+    public LoadConsumer consumer(
+            String bootstrap,
+            String topic,
+            int partitions,
+            Map<String, String> settings,
+            LoadConsumer.Listener listener) {
+        Consumer consumer = new Consumer(ClientConfig.of(bootstrap, settings));
         List<TopicPartition> all = IntStream.range(0, partitions)
                 .mapToObj(partition -> new TopicPartition(topic, partition))
                 .toList();

@@ -21,7 +21,15 @@ public interface LoadClient {
 
     LoadProducer producer(String bootstrap, String topic, Map<String, String> settings);
 
-    LoadConsumer consumer(String bootstrap, String topic, int partitions, LoadConsumer.Listener listener);
+    /** Returns an initialized transactional producer with default settings. */
+    LoadTransactions transactions(String bootstrap, String topic, String transactionalId);
+
+    LoadConsumer consumer(
+            String bootstrap,
+            String topic,
+            int partitions,
+            Map<String, String> settings,
+            LoadConsumer.Listener listener);
 
     /** Subscribes a consumer that lives until the process ends. Returns a task that polls it for up to 100 ms. */
     Runnable subscribe(String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener);

@@ -49,8 +49,11 @@ final class ResultTable {
         if (measured.isLatency()) {
             labels.put(measured.latencyMetric() + "_p99_ms", "p99, ms");
         }
-        // A workload that measures ack latency sends too few bytes for a meaningful cost per byte.
-        if (!measured.overridesScale() && (!measured.isLatency() || measured.has("e2e_p50_ms"))) {
+        // Transactions and workloads that measure ack latency send too few bytes for a meaningful cost per byte.
+        if (measured.has("txns")) {
+            labels.put("txn_p99_ms", "p99, ms");
+            labels.put("broker_cpu_ms_per_txn", "CPU ms/txn");
+        } else if (!measured.overridesScale() && (!measured.isLatency() || measured.has("e2e_p50_ms"))) {
             labels.put("broker_cpu_s_per_gb", "CPU s/GB");
             labels.put("wire_bytes_per_byte", "Wire bytes");
         }

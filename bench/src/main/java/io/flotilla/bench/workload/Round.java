@@ -28,6 +28,17 @@ record Round(String name, String topic, LoadOptions options) {
 
     /** Runs a timed load generator; the metric named by {@code headline} becomes the figure's value. */
     Workload.Figure measure(Cluster cluster, String headline, String command, String... arguments) throws IOException {
+        return measure(cluster, headline, command, arguments, false);
+    }
+
+    /** As {@link #measure}, and then fails unless the load generator verifies what it has written. */
+    Workload.Figure measureAndVerify(Cluster cluster, String headline, String command, String... arguments)
+            throws IOException {
+        return measure(cluster, headline, command, arguments, true);
+    }
+
+    private Workload.Figure measure(
+            Cluster cluster, String headline, String command, String[] arguments, boolean verify) throws IOException {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--warm-up=" + options.warmUp);
         all.add("--duration=" + options.duration);
@@ -41,6 +52,10 @@ record Round(String name, String topic, LoadOptions options) {
             Workload.Figure figure = sample(cluster, driver, headline);
             for (Map.Entry<Long, Path> graph : flameGraphs.entrySet()) {
                 profiler.stop(graph.getKey(), graph.getValue());
+            }
+            if (verify) {
+                driver.signal();
+                driver.await("verified");
             }
             return figure;
         }
@@ -58,6 +73,10 @@ record Round(String name, String topic, LoadOptions options) {
         for (String metric : measured.split(" ", -1)) {
             String[] pair = metric.split("=", 2);
             metrics.put(pair[0], Double.valueOf(pair[1]));
+        }
+        Double transactions = metrics.get("txns");
+        if (transactions != null) {
+            metrics.put("broker_cpu_ms_per_txn", brokers.withoutCompiler() * 1e3 / transactions);
         }
         double gigabytes = Objects.requireNonNull(metrics.get("gb"));
         metrics.put("broker_cpu_s_per_gb", brokers.withoutCompiler() / gigabytes);

@@ -31,7 +31,7 @@ interface Workload {
 
     /** True for throughputs, false for durations. */
     default boolean higherIsBetter() {
-        return unit().equals("MB/s");
+        return unit().endsWith("/s");
     }
 
     /** The variants measured unless the user selects others. */

@@ -33,6 +33,19 @@ class ReportTest {
     }
 
     @Test
+    void transactionRowShowsCpuPerTransactionInsteadOfPerByte() throws IOException {
+        var measured = read(("{'workload':'txn-rf3','variant':'kafka','value':40,'unit':'txn/s','txns':160,"
+                        + "'txn_p99_ms':30,'broker_cpu_ms_per_txn':5,'broker_cpu_s_per_gb':9}")
+                .replace('\'', '"'));
+
+        assertThat(ResultTable.format(measured))
+                .endsWith(
+                        "| `txn-rf3` | txn/s | 40 (40–40) |",
+                        "|  | p99, ms | 30 (30–30) |",
+                        "|  | CPU ms/txn | 5 (5–5) |");
+    }
+
+    @Test
     void updateRewritesTheTableAndTheMarkedMediansOnly() throws IOException {
         var results = read(produce("synced", 150, "--duration=4"), produce("kafka", 100, "--duration=4"));
         String page = """
