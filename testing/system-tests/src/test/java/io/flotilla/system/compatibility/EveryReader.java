@@ -142,6 +142,8 @@ final class EveryReader implements AutoCloseable {
         Map<String, Object> config = Map.of(
                 "bootstrap.servers",
                 cluster.layout().bootstrapServers(),
+                "isolation.level",
+                "read_committed",
                 "fetch.max.wait.ms",
                 "20"); // close waits for the last fetch
         List<String> records = new ArrayList<>();

@@ -6,12 +6,16 @@ import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.RecordMetadata;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.system.compatibility.MixedWriter.Written;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +39,8 @@ class MixedEncodingsTest {
                     "true",
                     "log.cleaner.backoff.ms",
                     "100",
+                    "transaction.state.log.num.partitions",
+                    "1",
                     "offsets.topic.replication.factor",
                     "1"));
 
@@ -113,6 +119,29 @@ class MixedEncodingsTest {
         assertHoldsEveryFormat("moved");
         readers.assertAllRead("moved", log);
         readers.assertAllReadFrom("moved", log.get(17).timestampMs(), log);
+    }
+
+    @Test
+    void noClientReadsAnAbortedRecordOrAMarker() throws Exception {
+        createTopic("transactional", Map.of());
+        List<Written> committed = new ArrayList<>();
+        try (var producer = new Producer(
+                Map.of("bootstrap.servers", CLUSTER.layout().bootstrapServers(), "transactional.id", "writer"))) {
+            producer.initTransactions();
+            for (int i = 0; i < 4; i++) {
+                var record = ProducerRecord.of("transactional", null, "value " + i);
+                producer.beginTransaction();
+                RecordMetadata at = producer.send(record).join();
+                if (i % 2 == 0) {
+                    producer.abortTransaction();
+                } else {
+                    producer.commitTransaction();
+                    String text = RecordText.of(at.offset(), at.timestampMs(), null, record.value(), List.of());
+                    committed.add(new Written(at.offset(), at.timestampMs(), RecordText.hex(null), text));
+                }
+            }
+        }
+        readers.assertAllRead("transactional", committed);
     }
 
     private static void createTopic(String topic, Map<String, String> configs) {
