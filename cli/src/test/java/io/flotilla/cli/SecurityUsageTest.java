@@ -28,6 +28,8 @@ class SecurityUsageTest {
             acls --add --topic t --allow-principal User:a --operation Wirte   | 2 | is not one of
             acls --add --topic t --allow-principal User:a --consumer          | 2 | --topic and --group
             acls --add --topic t --resource-pattern-type match                | 2 | literal or prefixed
+            acls --add --transactional-id x --allow-principal User:a --operation Read   | 2 | All, Write, Describe
+            acls --add --consumer --topic t --group g --transactional-id x --allow-principal User:a | 2 | not accept
             acls --list --producer                                            | 2 | --list accepts only
             acls --remove --force --topic t --operation Read                  | 2 | require --allow-principal
             acls --remove --force --topic=                                    | 2 | must not be empty

@@ -38,6 +38,9 @@ final class AclOptions {
     @Option(names = "--group", paramLabel = "NAME", description = "consumer group, or * for all; repeatable")
     private List<String> groups = new ArrayList<>();
 
+    @Option(names = "--transactional-id", paramLabel = "ID", description = "transactional id, or * for all; repeatable")
+    private List<String> transactionalIds = new ArrayList<>();
+
     @Option(names = "--cluster", description = "the cluster resource")
     private boolean cluster;
 
@@ -67,7 +70,9 @@ final class AclOptions {
                     + " IdempotentWrite or All (default); repeatable")
     private List<String> operations = new ArrayList<>();
 
-    @Option(names = "--producer", description = "Write, Describe and Create on the topics")
+    @Option(
+            names = "--producer",
+            description = "Write, Describe and Create on the topics, and Write and Describe on the transactional ids")
     private boolean producer;
 
     @Option(names = "--consumer", description = "Read and Describe on the topics, and Read on the groups")
@@ -116,10 +121,11 @@ final class AclOptions {
         require(!producer || !topics.isEmpty(), "--producer requires --topic");
         require(!consumer || (!topics.isEmpty() && !groups.isEmpty()), "--consumer requires --topic and --group");
         require(!consumer || producer || !cluster, "--consumer does not accept --cluster");
+        require(!consumer || producer || transactionalIds.isEmpty(), "--consumer does not accept --transactional-id");
         require(
                 !(producer || consumer) || (operations.isEmpty() && denied.isEmpty()),
                 "--producer and --consumer do not accept --operation or --deny-principal");
-        require(!resources().isEmpty(), "name a resource with --topic, --group or --cluster");
+        require(!resources().isEmpty(), "name a resource with --topic, --group, --transactional-id or --cluster");
         // Kafka's tool ignores these options without a principal, and then removes all ACLs of the resource.
         require(allowedHosts.isEmpty() || !allowed.isEmpty(), "--allow-host requires --allow-principal");
         require(deniedHosts.isEmpty() || !denied.isEmpty(), "--deny-host requires --deny-principal");
@@ -144,8 +150,11 @@ final class AclOptions {
         List<Resource> resources = new ArrayList<>();
         topics.forEach(name -> resources.add(Resource.topic(name.trim())));
         groups.forEach(name -> resources.add(Resource.group(name.trim())));
+        transactionalIds.forEach(id -> resources.add(Resource.transactionalId(id)));
         // In a filter, an empty name would match every resource.
-        require(resources.stream().noneMatch(each -> each.name().isEmpty()), "--topic and --group must not be empty");
+        require(
+                resources.stream().noneMatch(each -> each.name().isEmpty()),
+                "--topic, --group and --transactional-id must not be empty");
         if (cluster || idempotent) {
             resources.add(Resource.CLUSTER);
         }
@@ -161,7 +170,8 @@ final class AclOptions {
         Set<AclOperation> supported = supportedOn(type);
         require(
                 supported.containsAll(named),
-                "a " + type.name().toLowerCase(Locale.ROOT) + " supports only the operations " + spelling(supported));
+                "a " + type.name().toLowerCase(Locale.ROOT).replace('_', ' ') + " supports only the operations "
+                        + spelling(supported));
         return named.isEmpty() ? List.of(ALL) : named;
     }
 
@@ -174,7 +184,8 @@ final class AclOptions {
             case TOPIC -> onTopic;
             case GROUP -> consumer ? List.of(READ) : List.of();
             case CLUSTER -> idempotent ? List.of(IDEMPOTENT_WRITE) : List.of();
-            case TRANSACTIONAL_ID, DELEGATION_TOKEN, USER -> List.of();
+            case TRANSACTIONAL_ID -> List.of(WRITE, DESCRIBE);
+            case DELEGATION_TOKEN, USER -> List.of();
         };
     }
 
@@ -184,7 +195,8 @@ final class AclOptions {
                     case TOPIC -> EnumSet.of(CLUSTER_ACTION, IDEMPOTENT_WRITE);
                     case GROUP -> EnumSet.of(WRITE, CREATE, AclOperation.ALTER, CLUSTER_ACTION, IDEMPOTENT_WRITE);
                     case CLUSTER -> EnumSet.of(READ, WRITE, DELETE);
-                    case TRANSACTIONAL_ID, DELEGATION_TOKEN, USER -> EnumSet.allOf(AclOperation.class);
+                    case TRANSACTIONAL_ID -> EnumSet.complementOf(EnumSet.of(ALL, WRITE, DESCRIBE));
+                    case DELEGATION_TOKEN, USER -> EnumSet.allOf(AclOperation.class);
                 });
         supported.retainAll(OPERATIONS);
         return supported;

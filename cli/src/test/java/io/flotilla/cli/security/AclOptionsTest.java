@@ -22,6 +22,14 @@ class AclOptionsTest {
     }
 
     @Test
+    void producerOptionAllowsWriteAndDescribeOnTheTransactionalId() {
+        assertThat(parse("--producer --topic t --transactional-id x --allow-principal User:a")
+                        .toAdd())
+                .map(acl -> acl.pattern().name() + " " + acl.operation())
+                .containsExactlyInAnyOrder("t WRITE", "t DESCRIBE", "t CREATE", "x WRITE", "x DESCRIBE");
+    }
+
+    @Test
     void operationNamesAreKafkasAndCaseInsensitive() {
         assertThat(parse("--cluster --deny-principal User:a --operation describeCONFIGS")
                         .toAdd())

@@ -62,7 +62,8 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                         .orElseThrow(() -> new IllegalArgumentException(
                                 "an ACL has an empty name, or an unknown resource type, operation or permission"))
                         .toAcl();
-                if (AclFilter.of(valid).isKafkaOnly() && context.image().featureLevel() < FeatureRange.KAFKA_PARITY) {
+                if (AclFilter.of(valid).needsKafkaParity()
+                        && context.image().featureLevel() < FeatureRange.KAFKA_PARITY) {
                     throw new IllegalArgumentException("an ACL for " + valid.operation() + " on "
                             + valid.pattern().type() + " needs feature level " + FeatureRange.KAFKA_PARITY);
                 }
@@ -117,7 +118,7 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                 .toList();
         var delete = DeleteAclsRequest.newBuilder();
         boolean storesKafkaOnly = context.image().featureLevel() >= FeatureRange.KAFKA_PARITY;
-        filters.forEach(filter -> filter.filter(each -> storesKafkaOnly || !each.isKafkaOnly())
+        filters.forEach(filter -> filter.filter(each -> storesKafkaOnly || !each.needsKafkaParity())
                 .map(SecurityMessages::toMessage)
                 .ifPresent(delete::addFilters));
         return Chunks.runChanges(
@@ -127,6 +128,7 @@ record AclsHandler(KafkaContext context, KafkaRequest request, CallContext calle
                                 .deleteAcls(
                                         DeleteAclsRequest.newBuilder()
                                                 .addAllFilters(chunk)
+                                                .setIncludeTransactionalIds(true)
                                                 .build(),
                                         caller)
                                 .thenApply(deleted -> parse(deleted.getAclsList())))

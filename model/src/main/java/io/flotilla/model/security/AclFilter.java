@@ -52,10 +52,19 @@ public record AclFilter(
                 allow.get());
     }
 
-    /** Whether it names a resource type or operation that only Kafka uses; such ACLs need feature level 8. */
+    /** Whether it names a resource type or operation that only Kafka uses. */
     public boolean isKafkaOnly() {
         return resourceType.filter(Resource.Type::isKafkaOnly).isPresent()
                 || operation.filter(AclOperation::isKafkaOnly).isPresent();
+    }
+
+    /** Whether it names a resource type or operation that version 0.2.0 rejects; such ACLs need feature level 8. */
+    public boolean needsKafkaParity() {
+        return isKafkaOnly() || namesTransactionalIds();
+    }
+
+    public boolean namesTransactionalIds() {
+        return resourceType.equals(Optional.of(Resource.Type.TRANSACTIONAL_ID));
     }
 
     public boolean matches(Acl acl) {

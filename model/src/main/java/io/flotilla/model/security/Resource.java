@@ -1,6 +1,6 @@
 package io.flotilla.model.security;
 
-/** A topic, a group or the cluster, as ACLs name it. */
+/** A topic, a group, a transactional id or the cluster, as ACLs name it. */
 public record Resource(Type type, String name) {
     public static final Resource CLUSTER = new Resource(Type.CLUSTER, "kafka-cluster");
 
@@ -15,7 +15,7 @@ public record Resource(Type type, String name) {
 
         /** Whether it belongs to a feature that only Kafka has: its ACLs are stored, and no request checks them. */
         public boolean isKafkaOnly() {
-            return this == TRANSACTIONAL_ID || this == DELEGATION_TOKEN || this == USER;
+            return this == DELEGATION_TOKEN || this == USER;
         }
     }
 

@@ -88,7 +88,9 @@ public final class SecurityApi {
     public CompletableFuture<DeleteAclsResponse> deleteAcls(DeleteAclsRequest request, CallContext caller) {
         return ifAllowed(caller, ALTER, () -> {
             requireAuthorizer();
-            var operation = SecurityOperation.newBuilder().addAllDeleteFilters(checked(request.getFiltersList()));
+            var operation = SecurityOperation.newBuilder()
+                    .addAllDeleteFilters(checked(request.getFiltersList()))
+                    .setKeepTransactionalIdAcls(!request.getIncludeTransactionalIds());
             return alter(operation, request.getRequestId(), request, caller)
                     .thenApply(result -> DeleteAclsResponse.newBuilder()
                             .addAllAcls(result.getAlterSecurity().getDeletedAclsList())

@@ -4,6 +4,7 @@ import io.flotilla.broker.api.admin.AdminApi;
 import io.flotilla.broker.api.admin.SecurityApi;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.v1.AclBinding;
@@ -12,6 +13,7 @@ import io.flotilla.proto.v1.QuorumAdminServiceGrpc;
 import io.flotilla.proto.v1.SecurityServiceGrpc;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Serves {@link AdminApi} over gRPC. */
 public final class AdminService {
@@ -46,7 +48,10 @@ public final class AdminService {
                                 api.deleteAcls(request, caller),
                                 response -> response.toBuilder()
                                         .clearAcls()
-                                        .addAllAcls(effective(response.getAclsList()))
+                                        .addAllAcls(visible(
+                                                response.getAclsList(),
+                                                request.getFiltersList(),
+                                                request.getIncludeTransactionalIds()))
                                         .build()))
                 .unary(SecurityServiceGrpc.getAlterUsersMethod(), api::alterUsers)
                 .unary(SecurityServiceGrpc.getAlterClientQuotasMethod(), api::alterQuotas)
@@ -56,17 +61,26 @@ public final class AdminService {
                                 api.describeAcls(request, caller),
                                 response -> response.toBuilder()
                                         .clearAcls()
-                                        .addAllAcls(effective(response.getAclsList()))
+                                        .addAllAcls(visible(
+                                                response.getAclsList(),
+                                                List.of(request.getFilter()),
+                                                request.getIncludeTransactionalIds()))
                                         .build()))
                 .cancellable(SecurityServiceGrpc.getDescribeUsersMethod(), api::describeUsers)
                 .cancellable(SecurityServiceGrpc.getDescribeClientQuotasMethod(), api::describeQuotas)
                 .build();
     }
 
-    /** Omits Kafka-only ACLs: they have no effect, and older gRPC clients reject their resource type or operation. */
-    private static List<AclBinding> effective(List<AclBinding> acls) {
+    /**
+     * Omits the ACLs whose resource type or operation older gRPC clients reject: those that have no effect, and those
+     * of transactional ids unless the request asks for them.
+     */
+    private static List<AclBinding> visible(List<AclBinding> acls, List<AclBinding> filters, boolean transactionalIds) {
+        boolean requested = transactionalIds
+                || filters.stream().map(SecurityMessages::filter).anyMatch(AclFilter::namesTransactionalIds);
+        Predicate<AclFilter> omitted = requested ? AclFilter::isKafkaOnly : AclFilter::needsKafkaParity;
         return acls.stream()
-                .filter(acl -> !SecurityMessages.filter(acl).isKafkaOnly())
+                .filter(acl -> !omitted.test(SecurityMessages.filter(acl)))
                 .toList();
     }
 

@@ -4,6 +4,7 @@ import io.flotilla.model.delta.MetadataRecord.AclSet;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
+import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.SecurityImage;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
@@ -36,10 +37,16 @@ final class AlterSecurity {
         List<AclFilter> filters = operation.getDeleteFiltersList().stream()
                 .map(SecurityMessages::filter)
                 .toList();
+        boolean keep =
+                operation.getKeepTransactionalIdAcls() && draft.image().featureLevel() >= FeatureRange.TRANSACTIONS;
         List<Acl> deleted = filters.isEmpty()
                 ? List.of()
                 : security(draft).acls().stream()
-                        .filter(acl -> filters.stream().anyMatch(filter -> filter.matches(acl)))
+                        .filter(acl -> filters.stream()
+                                .anyMatch(filter -> filter.matches(acl)
+                                        && (!keep
+                                                || filter.namesTransactionalIds()
+                                                || acl.pattern().type() != Resource.Type.TRANSACTIONAL_ID)))
                         .toList();
         if (deleted.size() > RequestBounds.ITEMS_MAX) {
             throw new IllegalArgumentException("the filters match " + deleted.size() + " ACLs, over the limit of "
@@ -67,7 +74,7 @@ final class AlterSecurity {
                 .anyMatch(credential -> credential.getUser().contains(":"));
         boolean kafkaOnly = Stream.concat(
                         operation.getCreateAclsList().stream(), operation.getDeleteFiltersList().stream())
-                .anyMatch(acl -> SecurityMessages.filter(acl).isKafkaOnly());
+                .anyMatch(acl -> SecurityMessages.filter(acl).needsKafkaParity());
         if (colon || kafkaOnly) {
             throw new IllegalArgumentException(
                     (colon ? "a colon in a user name" : "an ACL for transactions or delegation tokens")
