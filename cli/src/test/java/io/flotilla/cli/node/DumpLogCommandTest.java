@@ -8,16 +8,21 @@ import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.disk.FileDisk;
+import io.flotilla.broker.log.producer.ProducerLimits;
 import io.flotilla.cli.Main;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.TransactionMarker;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,6 +93,43 @@ class DumpLogCommandTest {
                 .doesNotContain("first");
         assertThat(run("--files", segment, "--deep")).isZero();
         assertThat(output.toString()).contains("record offset: 1 timestampMs: 1000 key: k value: second");
+    }
+
+    @Test
+    void transactionsAppearInSegmentsIndexesAndSnapshots() {
+        var config = new LogConfig(1024, 4096, ProducerLimits.DEFAULT);
+        var settings = new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, 7)), config);
+        LogDirectory open = LogDirectory.open(FileDisk.at(directory), settings, Runnable::run, failure -> {});
+        var log = open.openLog(PARTITION);
+        log.appendAsLeader(transactionalBatch(70), 4, 5000);
+        log.appendAsLeader(new TransactionMarker(70, 1, false, 6, 0, 9, 2).encode(5000), 4, 5000);
+        log.appendAsLeader(transactionalBatch(71), 4, 5000);
+        ByteBuffer rollsTheSegment = new RecordBatchBuilder(Codec.NONE, 1000)
+                .add(1000, null, new byte[600])
+                .build();
+        log.appendAsLeader(rollsTheSegment, 4, 5000);
+        open.close();
+
+        assertThat(run(folder, "--deep")).isZero();
+        assertThat(output.toString())
+                .contains(
+                        "isTransactional: true isControl: false",
+                        "marker offset: 3 endTxnMarker: ABORT coordinatorEpoch: 6 transactionEpoch: 0"
+                                + " transactionNumber: 9 firstOffset: 2",
+                        "abort producerId: 70 firstOffset: 2 markerOffset: 3",
+                        "currentTxnFirstOffset: -1 lastMarkerOffset: 3",
+                        "currentTxnFirstOffset: 4 lastMarkerOffset: -1")
+                .doesNotContain("record offset: 3");
+        assertThat(run(folder, "--verify")).as("%s", output).isZero();
+    }
+
+    private static ByteBuffer transactionalBatch(long producerId) {
+        ByteBuffer batch = new RecordBatchBuilder(Codec.NONE, 100)
+                .add(1000, null, new byte[] {'v'})
+                .build();
+        BatchPatch.producer(BatchView.at(batch, 0), producerId, 0, 0);
+        BatchPatch.transactional(BatchView.at(batch, 0), true);
+        return batch;
     }
 
     @Test

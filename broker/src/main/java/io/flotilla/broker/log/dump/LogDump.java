@@ -126,6 +126,11 @@ public final class LogDump {
                         .with("relativeOffset", relativeOffset)
                         .with("position", position)
                         .with("newestBeforeMs", newestBeforeMs)));
+        summary.aborts()
+                .forEach(abort -> out.accept(DumpEntry.of("abort")
+                        .with("producerId", abort.producerId())
+                        .with("firstOffset", abort.firstOffset())
+                        .with("markerOffset", abort.markerOffset())));
         return true;
     }
 
@@ -139,7 +144,9 @@ public final class LogDump {
                 .with("producerEpoch", entry.epoch())
                 .with("nextSequence", entry.nextSequence())
                 .with("lastAppendMs", entry.lastAppendMs())
-                .with("lastBatches", entry.batches())));
+                .with("lastBatches", entry.batches())
+                .with("currentTxnFirstOffset", entry.firstOpenOffset())
+                .with("lastMarkerOffset", entry.markerOffset())));
         return true;
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.producer.ProducerLimits;
 import io.flotilla.broker.log.producer.ProducerState;
 import io.flotilla.broker.log.segment.LogSegment;
+import io.flotilla.broker.log.segment.MarkerIndex;
 import io.flotilla.broker.log.segment.SegmentScan;
 import io.flotilla.broker.log.segment.SegmentSummary;
 import io.flotilla.broker.log.segment.SegmentSwap;
@@ -212,6 +213,7 @@ public final class LogVerification {
         private final long base;
         private final @Nullable SegmentSummary summary;
         private final List<long[]> entries = new ArrayList<>();
+        private final MarkerIndex markers = new MarkerIndex();
         private int next;
         private long newestMs = LogSegment.NO_TIMESTAMP;
         private boolean wrong;
@@ -235,6 +237,7 @@ public final class LogVerification {
                 wrong |= entry[1] != position || entry[0] != batch.baseOffset() - base || entry[2] != newestMs;
             }
             newestMs = Math.max(newestMs, batch.maxTimestampMs());
+            markers.maybeAppend(batch);
         }
 
         /** Skips an index that records another segment size: it is stale, and the broker never uses it. */
@@ -243,6 +246,7 @@ public final class LogVerification {
                     && summary.sizeBytes() == size
                     && (wrong
                             || next < entries.size()
+                            || !summary.aborts().equals(markers.aborts())
                             || summary.nextOffset() != nextOffset
                             || summary.maxTimestampMs() != newestMs)) {
                 findings.add(path(name)

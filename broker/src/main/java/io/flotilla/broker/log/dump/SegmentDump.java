@@ -6,6 +6,7 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -64,7 +65,16 @@ final class SegmentDump {
                 .with("isControl", batch.isControl())
                 .with("crc", Integer.toUnsignedLong(batch.crc()))
                 .with("encoding", batch.isKafkaEncoded() ? "kafka" : "protobuf"));
-        if (deep) {
+        if (TransactionMarker.isMarker(batch)) {
+            var marker = TransactionMarker.of(batch);
+            out.accept(DumpEntry.of("marker")
+                    .with("offset", batch.baseOffset())
+                    .with("endTxnMarker", marker.commit() ? "COMMIT" : "ABORT")
+                    .with("coordinatorEpoch", marker.coordinatorEpoch())
+                    .with("transactionEpoch", marker.transactionEpoch())
+                    .with("transactionNumber", marker.number())
+                    .with("firstOffset", marker.firstOffset()));
+        } else if (deep) {
             dumpRecords(batch);
         }
     }

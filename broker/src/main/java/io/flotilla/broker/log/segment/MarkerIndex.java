@@ -4,6 +4,8 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * What a segment's transaction markers say: whether there are any, and which offsets they abort. It is stored with the
@@ -32,12 +34,22 @@ public final class MarkerIndex {
         static final Bounds NO_ABORTS = new Bounds(true, 0, Long.MAX_VALUE, 0);
     }
 
+    /** An aborted transaction that has batches in this log. */
+    public record Abort(long producerId, long firstOffset, long markerOffset) {}
+
     Bounds bounds() {
         return bounds;
     }
 
+    /** A copy of the aborts, by marker offset. */
+    public List<Abort> aborts() {
+        return IntStream.range(0, bounds.aborts())
+                .mapToObj(i -> new Abort(aborts[i * FIELDS], aborts[i * FIELDS + 1], aborts[i * FIELDS + 2]))
+                .toList();
+    }
+
     /** Indexes the batch if it is a marker. */
-    void maybeAppend(BatchView batch) {
+    public void maybeAppend(BatchView batch) {
         if (TransactionMarker.isMarker(batch)) {
             var marker = TransactionMarker.of(batch);
             if (!marker.commit() && marker.firstOffset() != TransactionMarker.NO_OFFSET) {

@@ -1,6 +1,7 @@
 package io.flotilla.broker.log.segment;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,10 @@ public record SegmentSummary(
 
     /** Set in the size field if a {@link MarkerIndex} precedes the entries; from feature level 10. */
     private static final int HAS_MARKERS = 1 << 31;
+
+    public List<MarkerIndex.Abort> aborts() {
+        return index.markers().aborts();
+    }
 
     public ByteBuffer encode() {
         boolean hasMarkers = index.markers().bounds().hasMarkers();
