@@ -25,7 +25,7 @@ public final class ClusterOptions {
     public static final String NO_ZOOKEEPER =
             ZOOKEEPER + ": Flotilla needs no ZooKeeper; use --bootstrap-server with a broker's address";
 
-    /** Common in Kafka client files, but without meaning for tools that pass bytes and have no transactions. */
+    /** Common in Kafka client files, and dropped unless the tool's own client has the key. */
     private static final List<String> IGNORED_KEYS =
             List.of("key.serializer", "value.serializer", "key.deserializer", "value.deserializer", "isolation.level");
 
@@ -82,7 +82,7 @@ public final class ClusterOptions {
         config.keySet().removeIf(key -> !ownKeys.contains(key) && isClientKey(key));
         config.put(ClientConfig.BOOTSTRAP_SERVERS, bootstrapServer);
         config.putAll(overrides);
-        IGNORED_KEYS.forEach(config::remove);
+        config.keySet().removeIf(key -> IGNORED_KEYS.contains(key) && !ownKeys.contains(key));
         try {
             validator.accept(config);
         } catch (IllegalArgumentException e) {

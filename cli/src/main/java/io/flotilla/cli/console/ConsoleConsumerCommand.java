@@ -109,11 +109,9 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
 
     @Option(
             names = "--isolation-level",
-            defaultValue = "read_uncommitted",
             paramLabel = "LEVEL",
-            description = "read_uncommitted or read_committed; equivalent, because there are no transactions and "
-                    + "only replicated records are returned")
-    private String isolationLevel = "";
+            description = "read_committed (default), or read_uncommitted to include open and aborted transactions")
+    private @Nullable String isolationLevel;
 
     @Option(
             names = {"--consumer-property", "--command-property"},
@@ -182,7 +180,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
                 offset == null || isOffset(offset),
                 "--offset: '" + offset + "' is neither earliest, latest nor a number");
         require(
-                isolationLevel.matches("read_(un)?committed"),
+                isolationLevel == null || isolationLevel.matches("read_(un)?committed"),
                 "--isolation-level: '" + isolationLevel + "' is neither read_uncommitted nor read_committed");
         require(
                 formatter.matches("([a-z.]+\\.)?(Default|NoOp)MessageFormatter"),
@@ -209,6 +207,9 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         Map<String, String> overrides = new TreeMap<>(properties);
         if (group != null) {
             override(overrides, ConsumerConfig.GROUP_ID, group, "--group");
+        }
+        if (isolationLevel != null) {
+            override(overrides, ConsumerConfig.ISOLATION_LEVEL, isolationLevel, "--isolation-level");
         }
         if (fromBeginning) {
             override(overrides, RESET, "earliest", "--from-beginning");
