@@ -23,6 +23,7 @@ import io.flotilla.cli.topic.ExplainCommand;
 import io.flotilla.cli.topic.GetOffsetsCommand;
 import io.flotilla.cli.topic.LeaderElectionCommand;
 import io.flotilla.cli.topic.TopicsCommand;
+import io.flotilla.cli.transaction.TransactionsCommand;
 import io.flotilla.cli.workload.ConsumerPerfTestCommand;
 import io.flotilla.cli.workload.ProducerPerfTestCommand;
 import io.flotilla.cli.workload.VerifiableConsumerCommand;
@@ -47,6 +48,7 @@ import picocli.CommandLine.HelpCommand;
             ConsoleProducerCommand.class,
             ConsoleConsumerCommand.class,
             ConsumerGroupsCommand.class,
+            TransactionsCommand.class,
             GetOffsetsCommand.class,
             ProducerPerfTestCommand.class,
             ConsumerPerfTestCommand.class,

@@ -33,6 +33,12 @@ class ToolUsageTest {
                     consumer-groups --reset-offsets --group a --from-file f --topic t    | already lists the partitions
                     consumer-groups --reset-offsets --group a --by-duration 5 --topic t  | --by-duration
                     consumer-groups --delete-offsets --group a                           | --topic
+                    transactions                                                         | ACTION
+                    transactions find-hanging                                            | is not one of list
+                    transactions describe                                                | requires --transactional-id
+                    transactions list --transactional-id a                               | does not accept
+                    transactions abort --transactional-id a --duration-filter 5          | require list
+                    transactions list --transactional-id-pattern (                       | --transactional-id-pattern
                     get-offsets --time yesterday                                         | 'yesterday' is not one of
                     get-offsets --topic a --topic-partitions b                           | exclusive
                     get-offsets --topic-partitions b --partitions 1              | --partitions requires --topic

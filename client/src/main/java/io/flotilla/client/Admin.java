@@ -362,6 +362,11 @@ public final class Admin implements AutoCloseable {
         return groups;
     }
 
+    /** Returns the transaction operations. */
+    public TransactionAdmin transactions() {
+        return new TransactionAdmin(calls);
+    }
+
     /** Returns the log directory operations. */
     public LogDirAdmin logDirs() {
         return logDirs;

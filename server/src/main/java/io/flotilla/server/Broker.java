@@ -89,6 +89,7 @@ public final class Broker {
                         base.incarnation,
                         statics,
                         groups.offsetsTopicGrower(),
+                        transactions.stateTopicGrower(),
                         peerClocks),
                 statics.forBroker());
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());

@@ -214,6 +214,7 @@ final class BrokerRole implements AutoCloseable {
                 directories.metrics(),
                 new ClockMetrics(base.clock),
                 broker.groups.metrics(),
+                broker.transactions.metrics(),
                 new GroupLagMetrics(broker.groups.lags()));
     }
 

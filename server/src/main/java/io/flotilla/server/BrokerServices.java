@@ -16,6 +16,7 @@ import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.api.metadata.WatchManager;
 import io.flotilla.broker.api.transaction.KafkaTransactionApi;
+import io.flotilla.broker.api.transaction.TransactionAdminApi;
 import io.flotilla.broker.api.transaction.TransactionApi;
 import io.flotilla.broker.api.transaction.TransactionRouter;
 import io.flotilla.broker.metadata.AppliedMetadata;
@@ -55,6 +56,7 @@ final class BrokerServices {
     final GroupApi groups;
     final TransactionApi transactions;
     final KafkaTransactionApi kafkaTransactions;
+    private final TransactionAdminApi transactionAdmin;
     final TopicResolver topics;
     final RevisionWaiter revisions;
     final ProducerIdSource ids;
@@ -93,6 +95,7 @@ final class BrokerServices {
         this.groups = coordinator.api(offsetsTopic);
         TransactionRouter router = transactionEngine.router(controller, revisions);
         this.transactions = new TransactionApi(router, base.security.authorizer());
+        this.transactionAdmin = transactionEngine.adminApi();
         this.kafkaTransactions = transactionEngine.kafkaApi(router, offsetsTopic);
 
         var forwardedLogs = new LogService(
@@ -149,7 +152,7 @@ final class BrokerServices {
                 AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
-                TransactionServices.forClients(transactions, CLIENT, base.clock));
+                TransactionServices.forClients(transactions, transactionAdmin, CLIENT, base.clock));
     }
 
     private static ServerServiceDefinition replication(BrokerContext base, ReplicaEngine engine, DataPath path) {

@@ -1,11 +1,11 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.api.InternalTopicGrower;
 import io.flotilla.broker.api.RevisionWaiter;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.group.GroupLagCollector;
 import io.flotilla.broker.api.group.GroupRequestRouter;
-import io.flotilla.broker.api.group.OffsetsTopicGrower;
 import io.flotilla.broker.api.group.PartitionLagClient;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
@@ -85,7 +85,8 @@ final class GroupEngine {
     }
 
     MetadataListener offsetsTopicGrower() {
-        return new OffsetsTopicGrower(
+        return new InternalTopicGrower(
+                GroupCoordinatorService.OFFSETS_TOPIC,
                 new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller),
                 base.ports.metadataLoop(),
                 base.config.groups().offsets().replicationFactor());

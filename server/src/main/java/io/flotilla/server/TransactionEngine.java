@@ -1,10 +1,13 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.api.InternalTopicGrower;
 import io.flotilla.broker.api.RevisionWaiter;
 import io.flotilla.broker.api.transaction.CoordinatorClient;
 import io.flotilla.broker.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.api.transaction.PeerTransactionHandler;
+import io.flotilla.broker.api.transaction.TransactionAdminApi;
+import io.flotilla.broker.api.transaction.TransactionDescriptions;
 import io.flotilla.broker.api.transaction.TransactionRouter;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
@@ -28,6 +31,8 @@ import io.flotilla.broker.transaction.TransactionQuota;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.server.config.Transactions;
+import io.flotilla.server.metrics.MetricGroup;
+import io.flotilla.server.metrics.TransactionMetrics;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.function.Supplier;
@@ -87,6 +92,14 @@ final class TransactionEngine {
         return coordinator;
     }
 
+    MetadataListener stateTopicGrower() {
+        return new InternalTopicGrower(
+                TransactionCoordinatorService.STATE_TOPIC,
+                new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller),
+                base.ports.metadataLoop(),
+                base.config.transactions().topic().replicationFactor());
+    }
+
     TransactionRouter router(GrpcControllerForwarder controller, RevisionWaiter revisions) {
         var topic = new InternalTopicCreator(
                 TransactionCoordinatorService.STATE_TOPIC,
@@ -98,13 +111,22 @@ final class TransactionEngine {
         return new TransactionRouter(topic, locator, peers, base.image);
     }
 
+    TransactionAdminApi adminApi() {
+        return new TransactionAdminApi(locator, peers, base.security.authorizer());
+    }
+
+    MetricGroup metrics() {
+        return new TransactionMetrics(coordinator, quota, base.clock);
+    }
+
     KafkaTransactionApi kafkaApi(TransactionRouter router, InternalTopicCreator offsetsTopic) {
         return new KafkaTransactionApi(coordinator, router, offsetsTopic, base.security.authorizer());
     }
 
     /** The service that other brokers call. */
     ServerServiceDefinition internal(GroupCoordinatorService groups, ReplicaAdmission admission) {
-        var handler = new PeerTransactionHandler(coordinator, groups, base.registry::find);
+        var descriptions = new TransactionDescriptions(coordinator, base.security.authorizer(), base.image, base.clock);
+        var handler = new PeerTransactionHandler(coordinator, groups, descriptions, base.registry::find);
         return TransactionServices.forPeers(handler, admission::checkCluster, base.clock);
     }
 

@@ -52,10 +52,16 @@ public final class FlotillaCluster
 
     /** Server settings that suit small heaps and small temporary file systems. */
     private static final Map<String, String> DEFAULTS = Map.of(
-            "offsets.topic.num.partitions", "3",
-            "log.cleaner.dedupe.buffer.size", "8388608",
-            "log.free.bytes.min", "0",
-            "metadata.log.free.bytes.min", "0");
+            "offsets.topic.num.partitions",
+            "3",
+            "transaction.state.log.num.partitions",
+            "3",
+            "log.cleaner.dedupe.buffer.size",
+            "8388608",
+            "log.free.bytes.min",
+            "0",
+            "metadata.log.free.bytes.min",
+            "0");
 
     private final int size;
     private final Map<String, String> overrides = new TreeMap<>(DEFAULTS);

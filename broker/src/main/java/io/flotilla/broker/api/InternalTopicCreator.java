@@ -99,7 +99,7 @@ public final class InternalTopicCreator {
                         .setName(topic.name())
                         .setPartitions(settings.partitions())
                         .setReplicationFactor(settings.replicationFactor())
-                        .putAllConfigs(InternalTopic.configs()))
+                        .putAllConfigs(topic.configs()))
                 .build();
         return controller
                 .createTopics(request, caller)

@@ -3,6 +3,7 @@ package io.flotilla.broker.group;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import java.util.Collections;
@@ -24,8 +25,8 @@ final class TopicPatterns {
     /** The limit on a pattern's {@link PatternSize}. Each unit takes a few hundred bytes once compiled. */
     private static final int SIZE_MAX = 10_000;
 
-    private static final SortedSet<String> INTERNAL =
-            Collections.unmodifiableSortedSet(new TreeSet<>(List.of("__consumer_offsets", "__transaction_state")));
+    private static final SortedSet<String> INTERNAL = Collections.unmodifiableSortedSet(
+            new TreeSet<>(List.of(InternalTopics.CONSUMER_OFFSETS, InternalTopics.TRANSACTION_STATE)));
 
     private final GroupTopics topics;
     private final Map<String, SortedSet<TopicId>> matches = new TreeMap<>();

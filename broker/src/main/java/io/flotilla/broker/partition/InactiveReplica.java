@@ -20,6 +20,6 @@ record InactiveReplica(PartitionStatus.Role role, int leaderEpoch, long highWate
 
     @Override
     public PartitionStatus status() {
-        return new PartitionStatus(role, -1, leaderEpoch, List.of(), -1, -1, -1, highWatermark, 0);
+        return new PartitionStatus(role, -1, leaderEpoch, List.of(), -1, -1, -1, highWatermark, 0, 0, 0);
     }
 }

@@ -156,6 +156,7 @@ final class ReadOnlyReplica implements ReplicaRole {
 
     @Override
     public PartitionStatus status() {
-        return new PartitionStatus(PartitionStatus.Role.IDLE, -1, leaderEpoch, List.of(), -1, -1, -1, highWatermark, 0);
+        return new PartitionStatus(
+                PartitionStatus.Role.IDLE, -1, leaderEpoch, List.of(), -1, -1, -1, highWatermark, 0, 0, 0);
     }
 }

@@ -389,6 +389,11 @@ public final class TransactionCore {
         return ids.accept(ids.all());
     }
 
+    /** The ids with an ongoing transaction or missing markers. */
+    public List<TransactionalIdState> active() {
+        return ids.active();
+    }
+
     public int size() {
         return ids.size();
     }

@@ -97,7 +97,7 @@ public final class TransactionErrors {
                         + TransactionSettings.PARTICIPANTS_MAX + ", so abort it and use smaller transactions");
     }
 
-    static FlotillaError notFound(String id) {
+    public static FlotillaError notFound(String id) {
         return checkId(id)
                 .orElseGet(() ->
                         FlotillaError.notApplied(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "there is no " + name(id)));

@@ -24,6 +24,9 @@ final class TransactionalIds {
     private final NavigableSet<TransactionalIdState> idle = new TreeSet<>(
             Comparator.comparingLong(TransactionalIdState::updatedMs).thenComparing(TransactionalIdState::id));
 
+    /** The ids that are not idle. */
+    private final Map<String, TransactionalIdState> active = new TreeMap<>();
+
     private List<CoordinatorRecord> records = new ArrayList<>();
     private Map<String, EndedTransaction> ended = new TreeMap<>();
 
@@ -47,6 +50,10 @@ final class TransactionalIds {
         return List.copyOf(byId.values());
     }
 
+    List<TransactionalIdState> active() {
+        return List.copyOf(active.values());
+    }
+
     int size() {
         return byId.size();
     }
@@ -64,6 +71,7 @@ final class TransactionalIds {
         TransactionalIdState before = next == null ? byId.remove(id) : byId.put(id, next);
         if (before != null) {
             idle.remove(before);
+            active.remove(id);
             byProducerId.remove(before.producer().id());
             if (before.ended() != null) {
                 byProducerId.remove(before.ended().transaction().producer().id());
@@ -73,6 +81,8 @@ final class TransactionalIds {
         if (next != null) {
             if (next.ongoing() == null && !next.needsMarkers()) {
                 idle.add(next);
+            } else {
+                active.put(id, next);
             }
             byProducerId.put(next.producer().id(), id);
             if (next.ended() != null) {

@@ -13,7 +13,7 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
-import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.MetadataImage;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -123,7 +124,7 @@ public final class TopicsCommand implements Callable<Integer> {
                 return create(admin);
             } else if (action.list) {
                 List<String> names =
-                        admin.listTopics().stream().filter(this::shown).toList();
+                        admin.listTopics().stream().filter(shown(admin)).toList();
                 output.print(
                         out(),
                         () -> names.stream().collect(() -> new Table("TOPIC"), Table::row, (a, b) -> {}),
@@ -140,8 +141,12 @@ public final class TopicsCommand implements Callable<Integer> {
         }
     }
 
-    private boolean shown(String name) {
-        return !excludeInternal || !InternalTopics.contains(name);
+    private Predicate<String> shown(Admin admin) {
+        if (!excludeInternal) {
+            return name -> true;
+        }
+        int level = admin.describeFeatures().level();
+        return name -> !MetadataImage.isInternalTopic(name, level);
     }
 
     private int create(Admin admin) throws CommandFailure {
@@ -193,10 +198,11 @@ public final class TopicsCommand implements Callable<Integer> {
     }
 
     private int describe(Admin admin) throws JsonProcessingException {
+        Predicate<String> shown = shown(admin);
         Collection<TopicDescription> topics = (topic == null
                         ? admin.describeTopics()
                         : admin.describeTopics(List.of(topic)))
-                .values().stream().filter(each -> shown(each.name())).toList();
+                .values().stream().filter(each -> shown.test(each.name())).toList();
         if (underReplicated || unavailable) {
             List<Row> rows = rows(topics);
             if (!rows.isEmpty()) {

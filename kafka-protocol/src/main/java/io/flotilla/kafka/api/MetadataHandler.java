@@ -5,7 +5,6 @@ import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -84,7 +83,7 @@ record MetadataHandler(KafkaContext context) {
             topics.stream()
                     .filter(topic -> !isById(topic) && find(topic, image).isEmpty())
                     .map(MetadataRequestTopic::name)
-                    .filter(name -> TopicName.validate(name).isEmpty() && !InternalTopics.contains(name))
+                    .filter(name -> TopicName.validate(name).isEmpty() && !image.isInternalTopic(name))
                     .filter(name -> context.authorizer().mayDescribeTopic(caller, name))
                     .limit(AUTO_CREATED_MAX)
                     .forEach(name -> request.addTopicsBuilder().setName(name));
@@ -202,7 +201,7 @@ record MetadataHandler(KafkaContext context) {
         var described = new MetadataResponseTopic()
                 .setName(topic.name())
                 .setTopicId(TopicIds.toUuid(topic.id()))
-                .setIsInternal(InternalTopics.contains(topic.name()));
+                .setIsInternal(image.isInternalTopic(topic.name()));
         for (PartitionState state : topic.partitions()) {
             boolean led = isLive(image, state.leader());
             List<Integer> replicas = state.replicaIds();

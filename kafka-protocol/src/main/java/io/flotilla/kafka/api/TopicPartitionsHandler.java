@@ -5,7 +5,6 @@ import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -78,7 +77,7 @@ record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallCo
                 response.topics()
                         .add(described
                                 .setTopicId(TopicIds.toUuid(topic.get().id()))
-                                .setIsInternal(InternalTopics.contains(name))
+                                .setIsInternal(image.isInternalTopic(name))
                                 .setTopicAuthorizedOperations(
                                         AuthorizedOperations.of(Resource.topic(name), context, caller)));
                 List<PartitionState> partitions = topic.get().partitions();

@@ -109,12 +109,12 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
             return new ApiError(Errors.INVALID_CONFIG, "a topic config has no value");
         }
         // The request layer would fail the whole request for these.
-        if (InternalTopics.contains(topic.name())) {
+        if (context.image().isInternalTopic(topic.name())) {
             return new ApiError(
                     context.image().topics().named(topic.name()).isPresent()
                             ? Errors.TOPIC_ALREADY_EXISTS
                             : Errors.POLICY_VIOLATION,
-                    "topic " + topic.name() + " is internal; brokers create it when a consumer group first needs it");
+                    InternalTopics.creationRefusal(topic.name()));
         }
         return CompactionSettings.conflict(configs(topic))
                 .map(conflict -> new ApiError(Errors.INVALID_CONFIG, conflict))

@@ -1,5 +1,9 @@
 package io.flotilla.model.id;
 
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+
 /** Internal topics, which clients may read but only brokers write. */
 public final class InternalTopics {
     /** Where coordinators keep consumer groups and their committed offsets. */
@@ -8,9 +12,24 @@ public final class InternalTopics {
     /** Where transaction coordinators keep their state. Users may own a topic of this name below feature level 10. */
     public static final String TRANSACTION_STATE = "__transaction_state";
 
+    /**
+     * The configs that {@link #TRANSACTION_STATE} must be created with and must keep, because other values can lose the
+     * outcome of a transaction. Controller decisions depend on them, so a change needs a feature level.
+     */
+    public static final Map<String, String> TRANSACTION_STATE_CONFIGS =
+            Collections.unmodifiableMap(new TreeMap<>(Map.of(
+                    "cleanup.policy", "compact",
+                    "durability", "synced",
+                    "max.message.bytes", "16777216",
+                    "retention.bytes", "-1",
+                    "retention.ms", "-1",
+                    "unclean.leader.election.enable", "false")));
+
     private InternalTopics() {}
 
-    public static boolean contains(String name) {
-        return name.equals(CONSUMER_OFFSETS);
+    /** The error message for a client that tries to create an internal topic. */
+    public static String creationRefusal(String name) {
+        return "topic " + name + " is internal; brokers create it when a "
+                + (name.equals(CONSUMER_OFFSETS) ? "consumer group" : "transactional producer") + " first needs it";
     }
 }

@@ -138,6 +138,10 @@ public record MetadataImage(
 
     /** Whether the name is reserved for an internal topic at this image's feature level. */
     public boolean isInternalTopic(String name) {
+        return isInternalTopic(name, featureLevel);
+    }
+
+    public static boolean isInternalTopic(String name, int featureLevel) {
         return name.equals(InternalTopics.CONSUMER_OFFSETS)
                 || (name.equals(InternalTopics.TRANSACTION_STATE) && featureLevel >= FeatureRange.TRANSACTIONS);
     }

@@ -32,18 +32,30 @@ public final class ReplicaMetrics implements MetricGroup {
         int led = 0;
         int offline = 0;
         long lagMax = 0;
+        long lastStableLagMax = 0;
+        long markerBacklogMax = 0;
         for (Partition replica : replicas.all()) {
             PartitionStatus status = replica.status();
             held++;
             led += status.role() == Role.LEADER ? 1 : 0;
             offline += status.role() == Role.OFFLINE ? 1 : 0;
             lagMax = Math.max(lagMax, status.followerLagMax());
+            lastStableLagMax = Math.max(lastStableLagMax, status.lastStableLag());
+            markerBacklogMax = Math.max(markerBacklogMax, status.markerBacklog());
         }
         readings.gauge("partition_count", "Partitions with a replica on this broker.", held);
         readings.gauge("leader_count", "Partitions led by this broker.", led);
         readings.gauge("offline_replica_count", "Replicas on this broker whose log failed.", offline);
         readings.gauge(
                 "replica_max_lag", "Maximum follower lag in records, across partitions led by this broker.", lagMax);
+        readings.gauge(
+                "last_stable_offset_max_lag",
+                "Maximum offsets behind an open transaction, across partitions led by this broker.",
+                lastStableLagMax);
+        readings.gauge(
+                "marker_cleanup_max_lag",
+                "Maximum offsets whose markers wait for a replica, across partitions led by this broker.",
+                markerBacklogMax);
         MetadataImage now = image.get();
         readings.gauge(
                 "partition_limit", "Maximum replicas that this broker may be assigned.", now.maxBrokerPartitions());

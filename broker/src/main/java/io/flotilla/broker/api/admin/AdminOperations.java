@@ -73,6 +73,7 @@ import java.util.function.Supplier;
 final class AdminOperations {
     private final ControllerForwarder controller;
     private final RevisionWaiter revisions;
+    private final Supplier<MetadataImage> image;
     private final DescribeConfigsHandler configs;
     private final boolean deletesTopics;
     private final ReplicaVerifier verifier;
@@ -90,6 +91,7 @@ final class AdminOperations {
             Clock clock) {
         this.controller = controller;
         this.revisions = revisions;
+        this.image = image;
         this.configs = new DescribeConfigsHandler(configs);
         this.deletesTopics = configs.settings().stream()
                 .noneMatch(setting -> setting.key().equals("delete.topic.enable")
@@ -103,11 +105,9 @@ final class AdminOperations {
 
     CompletionStage<CreateTopicsResponse> createTopics(CreateTopicsRequest request, CallContext caller) {
         for (NewTopic topic : request.getTopicsList()) {
-            if (InternalTopics.contains(topic.getName())) {
+            if (image.get().isInternalTopic(topic.getName())) {
                 return CompletableFuture.failedFuture(FlotillaError.notApplied(
-                                ErrorCode.POLICY_VIOLATION,
-                                "topic " + topic.getName()
-                                        + " is internal; brokers create it when a consumer group first needs it")
+                                ErrorCode.POLICY_VIOLATION, InternalTopics.creationRefusal(topic.getName()))
                         .exception());
             }
         }

@@ -5,7 +5,6 @@ import io.flotilla.broker.peer.PeerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -74,7 +73,7 @@ final class DeleteRecordsHandler {
         if (topic == null) {
             return refused(entry, unknown("topic " + entry.getTopic() + " does not exist"));
         }
-        if (InternalTopics.contains(topic.name())) {
+        if (now.isInternalTopic(topic.name())) {
             return refused(
                     entry,
                     FlotillaError.notApplied(

@@ -103,6 +103,12 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
     @Override
     public void resolve(OpenWrites writes, ResultCallback<Boolean> callback) {
         int partition = TransactionalProducerIds.partitionOf(writes.producer().id());
+        // A metadata recovery can lose __transaction_state. No coordinator will then ever send a marker.
+        if (MetadataImage.recoveriesBefore(image.get().revision()) > 0
+                && locator.locatePartition(partition).isEmpty()) {
+            callback.onResult(true);
+            return;
+        }
         Optional<Integer> coordinator = leader(locator.locatePartition(partition));
         if (coordinator.isEmpty()) {
             callback.onFailure(locator.notCoordinatorOf(partition));

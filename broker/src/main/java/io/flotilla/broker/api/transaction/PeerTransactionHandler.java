@@ -44,15 +44,18 @@ import java.util.function.Function;
 public final class PeerTransactionHandler {
     private final TransactionCoordinatorService coordinator;
     private final GroupCoordinatorService groups;
+    private final TransactionDescriptions descriptions;
     private final Function<PartitionId, Optional<Partition>> partitions;
 
     /** @param partitions finds a local replica */
     public PeerTransactionHandler(
             TransactionCoordinatorService coordinator,
             GroupCoordinatorService groups,
+            TransactionDescriptions descriptions,
             Function<PartitionId, Optional<Partition>> partitions) {
         this.coordinator = coordinator;
         this.groups = groups;
+        this.descriptions = descriptions;
         this.partitions = partitions;
     }
 
@@ -132,6 +135,7 @@ public final class PeerTransactionHandler {
         return switch (request.getRequestCase()) {
             case INIT -> init(request);
             case END -> end(request);
+            case LIST, DESCRIBE -> descriptions.handle(request);
             case REQUEST_NOT_SET ->
                 throw FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, "the request specifies no operation")
                         .exception();

@@ -10,10 +10,12 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.time.Clock;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -128,6 +130,20 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
             var responses = new ShardResponseCollector<>(shards.size(), onComplete);
             shards.values().forEach(shard -> shard.submit(operation, responses));
         });
+    }
+
+    /**
+     * Collects from all loaded state machines, including uncommitted changes and without confirming leadership. For
+     * metrics.
+     */
+    public <T> CompletableFuture<List<T>> inspect(Function<S, List<T>> query) {
+        var result = new CompletableFuture<List<T>>();
+        ports.loop().execute(() -> {
+            List<T> all = new ArrayList<>();
+            shards.values().forEach(shard -> shard.ifLoaded(state -> all.addAll(query.apply(state))));
+            result.complete(all);
+        });
+        return result;
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.runtime;
 
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -26,14 +27,18 @@ public record InternalTopic(String name, String keyType, int featureLevel) {
     }
 
     /** The configs to create the topic with: compacted, retained indefinitely and synced, whatever the defaults. */
-    public static Map<String, String> configs() {
-        return new TreeMap<>(Map.of(
+    public Map<String, String> configs() {
+        Map<String, String> configs = new TreeMap<>(Map.of(
                 TopicConfigKey.CLEANUP_POLICY.key(), "compact",
                 TopicConfigKey.DURABILITY.key(), "synced",
                 TopicConfigKey.RETENTION_MS.key(), "-1",
                 TopicConfigKey.RETENTION_BYTES.key(), "-1",
                 TopicConfigKey.SEGMENT_BYTES.key(), Integer.toString(SEGMENT_BYTES),
                 TopicConfigKey.MAX_MESSAGE_BYTES.key(), Integer.toString(BATCH_BYTES_MAX)));
+        if (name.equals(InternalTopics.TRANSACTION_STATE)) {
+            configs.putAll(InternalTopics.TRANSACTION_STATE_CONFIGS);
+        }
+        return configs;
     }
 
     /** Empty until the first coordinator lookup creates the topic. */

@@ -47,6 +47,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
     private final CoordinatorRuntime<TransactionStateMachine> runtime;
     private final CoordinatorLocator locator;
     private final Dependencies dependencies;
+    private final TransactionOutcomes outcomes = new TransactionOutcomes();
 
     /** @param producerIds allocates ids from the controller; cancel a result to stop waiting */
     public record Dependencies(
@@ -62,7 +63,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 () -> new TransactionStateMachine(
-                        new TransactionCore(settings, quota), ports.clock(), this::sendMarkers),
+                        new TransactionCore(settings, quota), ports.clock(), this::sendMarkers, outcomes),
                 change -> false);
     }
 
@@ -145,6 +146,15 @@ public final class TransactionCoordinatorService implements MetadataListener {
                 state -> state.run((core, now) -> core.list()),
                 onComplete,
                 error -> onComplete.accept(List.of(), List.of(error)));
+    }
+
+    public TransactionOutcomes outcomes() {
+        return outcomes;
+    }
+
+    /** The ids with an ongoing transaction or missing markers; see {@link CoordinatorRuntime#inspect}. */
+    public CompletableFuture<List<TransactionalIdState>> active() {
+        return runtime.inspect(state -> state.core.active());
     }
 
     private void withSpareId(String id, ResultCallback<?> callback, LongConsumer request) {

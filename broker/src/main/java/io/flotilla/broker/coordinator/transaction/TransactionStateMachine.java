@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.transaction;
 
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
+import io.flotilla.broker.coordinator.transaction.TransactionOutcomes.Cause;
 import io.flotilla.broker.group.EventTime;
 import io.flotilla.broker.transaction.EndedTransaction;
 import io.flotilla.broker.transaction.TransactionCore;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -37,6 +39,7 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
     final TransactionCore core;
     private final Clock clock;
     private final Markers markers;
+    private final TransactionOutcomes outcomes;
     /** By transactional id, in the order of their deadlines. */
     private final Map<String, Parked> parked = new LinkedHashMap<>();
 
@@ -51,17 +54,31 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
 
     private record Parked(long deadlineNanos, List<Request> requests) {}
 
-    TransactionStateMachine(TransactionCore core, Clock clock, Markers markers) {
+    TransactionStateMachine(TransactionCore core, Clock clock, Markers markers, TransactionOutcomes outcomes) {
         this.core = core;
         this.clock = clock;
         this.markers = markers;
+        this.outcomes = outcomes;
     }
 
+    /**
+     * Runs a request. Only a new producer's request both ends a transaction and fails: it must wait for the markers.
+     */
     <R> CoordinatorResult<R> run(BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation) {
+        return run(operation, (ended, failed) -> outcomes.add(ended, failed ? Cause.FENCED : Cause.PRODUCER));
+    }
+
+    /** @param onEnded receives each transaction that the decision ends, and whether the decision is an error */
+    private <R> CoordinatorResult<R> run(
+            BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation,
+            BiConsumer<EndedTransaction, Boolean> onEnded) {
         TransactionDecision<R> decision =
                 operation.apply(core, new EventTime(clock.nanos(), clock.wallMs(), clock.expiryMs()));
         return new CoordinatorResult<>(decision.records(), callback -> {
-            decision.ended().forEach((id, ended) -> markers.send(id, ended, () -> !unloaded));
+            decision.ended().forEach((id, ended) -> {
+                onEnded.accept(ended, decision.error() != null);
+                markers.send(id, ended, () -> !unloaded);
+            });
             if (decision.error() != null) {
                 callback.onFailure(decision.error());
             } else {
@@ -100,7 +117,7 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
 
     @Override
     public CoordinatorResult<?> onLoaded(MetadataImage image) {
-        return run(TransactionCore::loaded);
+        return run(TransactionCore::loaded, (ended, failed) -> {}); // the previous coordinator has counted them
     }
 
     @Override
@@ -126,13 +143,16 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
             parked.remove(first.getKey());
             fail(first.getValue(), TransactionErrors.concurrent(first.getKey()));
         }
-        return run((same, now) -> {
-            TransactionDecision<Integer> decision = same.tick(now);
-            decision.ended()
-                    .keySet()
-                    .forEach(id -> LOG.info("Aborting the transaction of transactional id '{}': it has timed out", id));
-            return decision;
-        });
+        return run(
+                (same, now) -> {
+                    TransactionDecision<Integer> decision = same.tick(now);
+                    decision.ended()
+                            .keySet()
+                            .forEach(id -> LOG.info(
+                                    "Aborting the transaction of transactional id '{}': it has timed out", id));
+                    return decision;
+                },
+                (ended, failed) -> outcomes.add(ended, Cause.TIMEOUT));
     }
 
     private static void fail(Parked waiting, FlotillaError error) {

@@ -183,7 +183,21 @@ public final class PartitionContext {
     /** The status of a leader or follower, with the log's current offsets. */
     public PartitionStatus status(
             PartitionStatus.Role role, int leader, int epoch, List<Integer> isr, long highWatermark, long lag) {
+        PartitionLog log = log();
+        boolean leads = role == PartitionStatus.Role.LEADER;
+        long removableEnd = log.compaction().markerCleanupOffset();
+        boolean keepsMarkers = leads && log.producers().lastMarkerOffset() >= removableEnd;
         return new PartitionStatus(
-                role, leader, epoch, isr, log().logStart(), log().logEnd(), reportedOffset(), highWatermark, lag);
+                role,
+                leader,
+                epoch,
+                isr,
+                log.logStart(),
+                log.logEnd(),
+                reportedOffset(),
+                highWatermark,
+                lag,
+                leads ? highWatermark - log.lastStableOffset(highWatermark) : 0,
+                keepsMarkers ? Math.max(0, log.compaction().cleanedOffset() - removableEnd) : 0);
     }
 }

@@ -9,6 +9,9 @@ import java.util.List;
  * @param isr the committed ISR; empty except on the leader
  * @param reportedOffset durable end on synced topics, log end on replicated ones
  * @param followerLagMax the largest lag, in records, of the followers that have contacted this leader; 0 in other roles
+ * @param lastStableLag the high watermark minus the last stable offset; 0 except on the leader
+ * @param markerBacklog the compacted offsets whose transaction markers must stay for another replica; 0 except on the
+ *     leader
  */
 public record PartitionStatus(
         Role role,
@@ -19,7 +22,9 @@ public record PartitionStatus(
         long logEnd,
         long reportedOffset,
         long highWatermark,
-        long followerLagMax) {
+        long followerLagMax,
+        long lastStableLag,
+        long markerBacklog) {
     public enum Role {
         LEADER,
         FOLLOWER,

@@ -2,6 +2,7 @@ package io.flotilla.broker.rpc.transaction;
 
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.transaction.PeerTransactionHandler;
+import io.flotilla.broker.api.transaction.TransactionAdminApi;
 import io.flotilla.broker.api.transaction.TransactionApi;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.rpc.ServiceBuilder;
@@ -21,10 +22,13 @@ import java.util.function.Consumer;
 public final class TransactionServices {
     private TransactionServices() {}
 
-    public static ServerServiceDefinition forClients(TransactionApi api, String listener, Clock clock) {
+    public static ServerServiceDefinition forClients(
+            TransactionApi api, TransactionAdminApi admin, String listener, Clock clock) {
         return new ServiceBuilder(TransactionServiceGrpc.getServiceDescriptor(), listener, clock)
                 .unary(TransactionServiceGrpc.getInitTransactionsMethod(), api::init)
                 .unary(TransactionServiceGrpc.getEndTransactionMethod(), api::end)
+                .unary(TransactionServiceGrpc.getListTransactionsMethod(), admin::list)
+                .unary(TransactionServiceGrpc.getDescribeTransactionMethod(), admin::describe)
                 .build();
     }
 

@@ -64,7 +64,7 @@ public final class Administration {
                 }
             }
             case ALTER_SECURITY -> outcome = AlterSecurity.decide(draft, operation.getAlterSecurity());
-            case GROW_OFFSETS_TOPIC -> outcome = GrowOffsetsTopic.decide(draft);
+            case GROW_OFFSETS_TOPIC -> outcome = GrowOffsetsTopic.decide(draft, operation.getGrowOffsetsTopic());
             default -> {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "this version does not support the operation type");
             }

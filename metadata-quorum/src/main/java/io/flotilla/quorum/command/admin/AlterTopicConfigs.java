@@ -3,6 +3,7 @@ package io.flotilla.quorum.command.admin;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -80,6 +81,14 @@ public final class AlterTopicConfigs {
 
     private static Optional<String> validate(int featureLevel, TopicImage topic, ConfigChange change) {
         String key = change.getKey();
+        String fixed =
+                topic.name().equals(InternalTopics.TRANSACTION_STATE) && featureLevel >= FeatureRange.TRANSACTIONS
+                        ? InternalTopics.TRANSACTION_STATE_CONFIGS.get(key)
+                        : null;
+        if (fixed != null && !fixed.equals(change.getValue())) {
+            return Optional.of(key + " of topic " + topic.name() + " is fixed at " + fixed
+                    + ", because another value could lose the outcome of a transaction");
+        }
         Optional<TopicConfigKey> known = TopicConfigKey.named(key);
         if (known.isPresent() && known.get() == TopicConfigKey.DURABILITY) {
             String now = TopicConfigKey.DURABILITY.valueIn(topic.configs());

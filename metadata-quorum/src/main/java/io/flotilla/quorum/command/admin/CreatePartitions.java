@@ -3,7 +3,6 @@ package io.flotilla.quorum.command.admin;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Errors;
@@ -84,7 +83,7 @@ final class CreatePartitions {
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic named '" + requested.getTopic() + "'");
         }
         TopicImage topic = found.get();
-        if (InternalTopics.contains(topic.name())) { // groups map to its partitions by a hash of the group id
+        if (draft.image().isInternalTopic(topic.name())) { // coordinator keys map to its partitions by their hash
             return refused(
                     ErrorCode.POLICY_VIOLATION,
                     "topic '" + topic.name() + "' is internal; its partition count is fixed");

@@ -5,7 +5,6 @@ import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.MetadataImage;
@@ -63,7 +62,7 @@ public final class CreateTopics {
                         : Optional.empty();
             }
             List<List<Integer>> assignments = invalid.isEmpty() ? plan.assignments(seed + i) : List.of();
-            if (invalid.isEmpty() && !InternalTopics.contains(plan.name())) { // exempt, so that groups keep working
+            if (invalid.isEmpty() && !image.isInternalTopic(plan.name())) { // exempt, so that coordinators keep working
                 invalid = limit.reserve(plan.name(), assignments);
             }
             CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());

@@ -3,7 +3,6 @@ package io.flotilla.quorum.command.admin;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -67,7 +66,7 @@ public final class DeleteTopics {
     }
 
     private static DeleteTopicResult removed(Draft draft, TopicImage topic) {
-        if (InternalTopics.contains(topic.name())) {
+        if (draft.image().isInternalTopic(topic.name())) {
             return refused(
                     DeleteTopicResult.newBuilder().setName(topic.name()).setId(Ids.bytes(topic.id())),
                     ErrorCode.POLICY_VIOLATION,

@@ -6,6 +6,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.GrowOffsetsTopicOperation;
 import io.flotilla.proto.internal.v1.GrowOffsetsTopicResult;
 import io.flotilla.quorum.command.decision.Draft;
 import io.flotilla.quorum.placement.ReplicaPlacement;
@@ -17,16 +18,18 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Starts reassignments that raise the offsets topic to the default replication factor. Like the topic's creation, it is
+ * Starts reassignments that raise an internal topic to the default replication factor. Like the topic's creation, it is
  * exempt from max.broker.partitions.
  */
 final class GrowOffsetsTopic {
     private GrowOffsetsTopic() {}
 
-    static Administration.Result decide(Draft draft) {
+    static Administration.Result decide(Draft draft, GrowOffsetsTopicOperation operation) {
+        boolean transactions =
+                operation.getTransactionState() && draft.image().isInternalTopic(InternalTopics.TRANSACTION_STATE);
         int started = draft.image()
                 .topics()
-                .named(InternalTopics.CONSUMER_OFFSETS)
+                .named(transactions ? InternalTopics.TRANSACTION_STATE : InternalTopics.CONSUMER_OFFSETS)
                 .map(topic -> grow(draft, topic))
                 .orElse(0);
         return new Administration.Result(
@@ -44,7 +47,7 @@ final class GrowOffsetsTopic {
                 continue;
             }
             List<Integer> target = target(draft.image(), state, number);
-            // Spreads the preferred leaders; otherwise the first broker would stay the coordinator of every group.
+            // Spreads the preferred leaders; otherwise the first broker would stay the only coordinator.
             int leader = Collections.min(target, Comparator.comparingInt(id -> preferredLeaders.getOrDefault(id, 0)));
             preferredLeaders.merge(leader, 1, Integer::sum);
             Collections.rotate(target, -target.indexOf(leader));

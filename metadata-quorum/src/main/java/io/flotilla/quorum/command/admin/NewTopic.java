@@ -5,6 +5,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
+import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.wire.Ids;
@@ -75,7 +76,19 @@ final class NewTopic {
                 return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
             }
         }
+        if (name().equals(InternalTopics.TRANSACTION_STATE) && image.isInternalTopic(name()) && !suitsTransactions()) {
+            return refused(ErrorCode.POLICY_VIOLATION, InternalTopics.creationRefusal(name()));
+        }
         return requested.getAssignmentsCount() > 0 ? validateAssignments() : validateCounts();
+    }
+
+    /** A broker that has not yet applied the upgrade to feature level 10 still forwards a user's request. */
+    private boolean suitsTransactions() {
+        return partitionCount() <= TransactionalProducerIds.PARTITIONS_MAX
+                && requested
+                        .getConfigsMap()
+                        .entrySet()
+                        .containsAll(InternalTopics.TRANSACTION_STATE_CONFIGS.entrySet());
     }
 
     /** The configs to store: those in the request, plus the current value of each default that is fixed at creation. */
@@ -111,12 +124,12 @@ final class NewTopic {
         return requested.getPartitions() != 0 ? requested.getPartitions() : Math.max(1, defaults.getPartitions());
     }
 
-    /** Whether the broker count sets the factor. False for the offsets topic: {@link GrowOffsetsTopic} raises it. */
+    /** Whether the broker count sets the factor. False for an internal topic: {@link GrowOffsetsTopic} raises it. */
     private boolean usesAutomaticReplicationFactor() {
         return requested.getAssignmentsCount() == 0
                 && requested.getReplicationFactor() == 0
                 && defaults.getReplicationFactor() == 0
-                && !InternalTopics.contains(name());
+                && !image.isInternalTopic(name());
     }
 
     private int replicationFactor() {

@@ -4,6 +4,7 @@ import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -90,6 +91,14 @@ final class UpdateFeatures {
                         + features.max() + ", not " + level
                         + "; restart it with a version that supports that level first");
             }
+        }
+        String reserved = InternalTopics.TRANSACTION_STATE;
+        if (MetadataImage.isInternalTopic(reserved, level)
+                && !image.isInternalTopic(reserved)
+                && image.topics().named(reserved).isPresent()) {
+            return refused("topic '" + reserved + "' exists, and feature level " + FeatureRange.TRANSACTIONS
+                    + " reserves its name for transactions; copy its records to another topic and delete it, or"
+                    + " upgrade only to level " + (FeatureRange.TRANSACTIONS - 1));
         }
         return Optional.empty();
     }

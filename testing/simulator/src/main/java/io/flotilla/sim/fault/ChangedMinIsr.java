@@ -1,6 +1,5 @@
 package io.flotilla.sim.fault;
 
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.TopicImage;
 import java.util.List;
 
@@ -14,7 +13,7 @@ final class ChangedMinIsr implements Fault {
     @Override
     public boolean inject(FaultContext context) {
         List<TopicImage> topics = context.image().topics().byName().values().stream()
-                .filter(topic -> !InternalTopics.contains(topic.name()))
+                .filter(topic -> !context.image().isInternalTopic(topic.name()))
                 .toList();
         if (topics.isEmpty()) {
             return false;

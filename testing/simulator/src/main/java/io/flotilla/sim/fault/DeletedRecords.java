@@ -1,7 +1,6 @@
 package io.flotilla.sim.fault;
 
 import io.flotilla.broker.partition.context.PartitionStatus;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.node.Node;
@@ -18,7 +17,7 @@ final class DeletedRecords implements Fault {
         return context.image()
                 .topics()
                 .withId(partition.topic())
-                .filter(topic -> InternalTopics.contains(topic.name()))
+                .filter(topic -> context.image().isInternalTopic(topic.name()))
                 .isPresent();
     }
 

@@ -1,6 +1,5 @@
 package io.flotilla.sim.fault;
 
-import io.flotilla.model.id.InternalTopics;
 import java.util.List;
 
 /** Deletes a topic and creates one with the same name. Rare, because the deleted records can no longer be checked. */
@@ -16,7 +15,7 @@ final class RecreatedTopic implements Fault {
     @Override
     public boolean inject(FaultContext context) {
         List<String> names = context.image().topics().byName().keySet().stream()
-                .filter(topic -> !InternalTopics.contains(topic))
+                .filter(topic -> !context.image().isInternalTopic(topic))
                 .skip(1)
                 .toList();
         if (names.isEmpty()) {

@@ -86,7 +86,8 @@ final class FakeReplica implements io.flotilla.sim.check.ReplicaView {
     }
 
     FakeReplica is(Role role, int epoch, long logEnd, long highWatermark) {
-        status = Optional.of(new PartitionStatus(role, -1, epoch, List.of(), 0, logEnd, logEnd, highWatermark, 0));
+        status =
+                Optional.of(new PartitionStatus(role, -1, epoch, List.of(), 0, logEnd, logEnd, highWatermark, 0, 0, 0));
         return this;
     }
 

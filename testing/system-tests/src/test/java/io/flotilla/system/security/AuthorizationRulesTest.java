@@ -10,6 +10,7 @@ import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.api.HttpApi;
 import io.flotilla.system.support.KafkaRequests;
@@ -53,7 +54,7 @@ class AuthorizationRulesTest {
     @RegisterExtension
     static final SecureCluster CLUSTER = new SecureCluster();
 
-    /** The name of both the topic and the group. */
+    /** The name of the topic, the group and the transactional id. */
     private static final String NAME = "subject";
 
     private static final String SASL_USER = "sasl";
@@ -84,6 +85,11 @@ class AuthorizationRulesTest {
             group.DESCRIBE: GroupsService/FindCoordinators, GroupsService/DescribeGroups
             group.DESCRIBE topic.DESCRIBE: GroupsService/FetchOffsets
             group.DELETE: GroupsService/DeleteGroups
+            id.WRITE: TransactionService/InitTransactions, TransactionService/EndTransaction
+            id.WRITE topic.WRITE: StreamService/Transact, LogService/Produce transactional
+            id.WRITE group.READ topic.READ: GroupsService/CommitOffsets transactional
+            id.DESCRIBE: TransactionService/DescribeTransaction
+            id.DESCRIBE shows=subject: TransactionService/ListTransactions
             cluster.DESCRIBE: MetadataService/DescribeQuorum, AdminService/ListPartitionReassignments
             cluster.DESCRIBE: AdminService/DescribeLogDirs, SecurityService/DescribeAcls, SecurityService/DescribeUsers
             cluster.ALTER: AdminService/ElectLeaders, AdminService/AlterPartitionReassignments
@@ -139,6 +145,7 @@ class AuthorizationRulesTest {
             topic.WRITE: POST /v1/topics/{topic}/records, POST /v1/topics/{topic}/producer-tokens
             topic.READ: GET /v1/topics/{topic}/records, GET /v1/topics/{topic}/offsets
             group.DESCRIBE: GET /v1/groups/{group}
+            id.WRITE topic.WRITE: POST /v1/transactions
             cluster.DESCRIBE: GET /metrics, GET /v1/cluster/log-dirs, GET /v1/cluster/traffic
             """);
 
@@ -169,9 +176,12 @@ class AuthorizationRulesTest {
         }
 
         private static Acl acl(String need, String group) {
-            Resource resource = need.startsWith("topic")
-                    ? Resource.topic(NAME)
-                    : need.startsWith("group") ? Resource.group(group) : Resource.CLUSTER;
+            Resource resource = switch (need.substring(0, need.indexOf('.'))) {
+                case "topic" -> Resource.topic(NAME);
+                case "group" -> Resource.group(group);
+                case "id" -> Resource.transactionalId(NAME);
+                default -> Resource.CLUSTER;
+            };
             return SecureCluster.acl(
                     "CN=holder", AclOperation.valueOf(need.substring(need.indexOf('.') + 1)), resource);
         }
@@ -198,6 +208,13 @@ class AuthorizationRulesTest {
         CLUSTER.secrets().issueClient("holder", 1);
         CLUSTER.createUser(SASL_USER);
         restoreTopicAndGroup();
+        ManagedChannel channel = CLUSTER.as("admin").channel(CLUSTER.client());
+        try { // Transact waits until the coordinator has loaded
+            var transact = StreamServiceGrpc.getTransactMethod();
+            GrpcSamples.first(channel, transact, new GrpcSamples(NAME, NAME, CLUSTER.raft()).request(transact, ""));
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     private static void restoreTopicAndGroup() {
@@ -306,6 +323,8 @@ class AuthorizationRulesTest {
         String json = switch (route) {
             case "POST /v1/topics" -> "{'name':'subject'}";
             case "POST /v1/topics/{topic}/records" -> "{'records':[{'value':'v'}]}";
+            case "POST /v1/transactions" ->
+                "{'transactional_id':'subject','sequence':1,'topics':[{'topic':'subject','records':[{'value':'v'}]}]}";
             case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
             default -> request[0].equals("POST") ? "{}" : "";
         };

@@ -51,6 +51,18 @@ final class GrpcSamples {
             entry("Produce", "topic { name: '$topic' } acks: ACKS_ALL"),
             entry("Publish", "topic: '$topic' records { value: 'v' }"),
             entry("PublishStream", "topic: '$topic' records { value: 'v' }"),
+            entry("InitTransactions", "transactional_id: '$topic' timeout_ms: 60000"),
+            entry("EndTransaction", "producer { transactional_id: '$topic' }"),
+            entry("DescribeTransaction", "transactional_id: '$topic'"),
+            entry("ListTransactions", ""),
+            entry(
+                    "Transact",
+                    "transactional_id: '$topic' sequence: 1 topics { topic: '$topic' records { value: 'v' } }"),
+            entry("Produce transactional", "topic { name: '$topic' } acks: ACKS_ALL transactional_id: '$topic'"),
+            entry(
+                    "CommitOffsets transactional",
+                    "group: '$group' member_epoch: -1 offsets { topic { name: '$topic' } }"
+                            + " transaction { transactional_id: '$topic' }"),
             entry("AddController", "node_id: 1 endpoint: '$raft'"),
             entry("RemoveController", "node_id: 9"),
             entry(

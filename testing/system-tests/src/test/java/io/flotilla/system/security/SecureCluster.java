@@ -73,13 +73,22 @@ final class SecureCluster implements BeforeAllCallback, AfterAllCallback, TestEx
         Files.writeString(keys, new JWKSet(signingKey.toPublicJWK()).toString());
         Shell.Run start = Shell.run(
                 Map.of(
-                        "FLOTILLA_HEAP", "384m",
-                        "FLOTILLA_OPTS", "-XX:TieredStopAtLevel=1",
-                        "FLOTILLA_HTTP_API_ENABLE", "true",
-                        "FLOTILLA_OFFSETS_TOPIC_NUM_PARTITIONS", "1",
-                        "FLOTILLA_SASL_OAUTHBEARER_JWKS_ENDPOINT_URL", "file:" + keys,
-                        "FLOTILLA_SASL_OAUTHBEARER_EXPECTED_ISSUER", ISSUER,
-                        "FLOTILLA_SASL_OAUTHBEARER_EXPECTED_AUDIENCE", AUDIENCE),
+                        "FLOTILLA_HEAP",
+                        "384m",
+                        "FLOTILLA_OPTS",
+                        "-XX:TieredStopAtLevel=1",
+                        "FLOTILLA_HTTP_API_ENABLE",
+                        "true",
+                        "FLOTILLA_OFFSETS_TOPIC_NUM_PARTITIONS",
+                        "1",
+                        "FLOTILLA_TRANSACTION_STATE_LOG_NUM_PARTITIONS",
+                        "1",
+                        "FLOTILLA_SASL_OAUTHBEARER_JWKS_ENDPOINT_URL",
+                        "file:" + keys,
+                        "FLOTILLA_SASL_OAUTHBEARER_EXPECTED_ISSUER",
+                        ISSUER,
+                        "FLOTILLA_SASL_OAUTHBEARER_EXPECTED_AUDIENCE",
+                        AUDIENCE),
                 "%s/start-cluster.sh --secure --nodes 1 --timeout 120 --dir %s --base-port %d"
                         .formatted(Shell.SCRIPTS, home, basePort));
         failed = start.code() != 0;
