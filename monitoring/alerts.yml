@@ -98,6 +98,13 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is over 15 minutes behind on {{ $labels.topic }}"
           runbook: docs/operate/monitoring.md#consumer-lag
+      - alert: FlotillaOldTransaction
+        expr: flotilla_oldest_transaction_age_seconds > 900
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction on {{ $labels.instance }} has blocked read_committed consumers for over 15 minutes"
+          runbook: docs/operate/monitoring.md#old-transaction
       - alert: FlotillaCertificateExpiring
         expr: flotilla_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}

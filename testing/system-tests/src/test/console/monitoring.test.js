@@ -1,5 +1,6 @@
 // Runs the files in monitoring/ in a real Prometheus, against a live cluster.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
@@ -64,6 +65,10 @@ test("every alert reads a metric that exists, and names a section of the docs", 
     const anchors = read(file).match(/^#+ .*/gm).map((heading) => heading.replace(/^#+ /, "").toLowerCase().replaceAll(" ", "-"));
     assert.ok(anchors.includes(anchor), `${name}: ${annotations.runbook}`);
   }
+});
+
+test("an old transaction fires its alert until it ends", () => {
+  execFileSync("promtool", ["test", "rules", join(import.meta.dirname, "alerts.test.yml")]);
 });
 
 test("a killed broker fires its alert", async () => {
