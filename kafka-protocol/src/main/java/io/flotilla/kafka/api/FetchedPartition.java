@@ -42,6 +42,9 @@ final class FetchedPartition {
     /** The batches that were read have no records, and more batches follow. */
     private boolean onlyEmptyBatches;
 
+    /** The size of the batches that were read, if they have no records and end at an open transaction; otherwise 0. */
+    private int blockedEmptyBytes;
+
     FetchedPartition(SessionPartition wanted, short version, boolean readCommitted) {
         this.readCommitted = readCommitted;
         this.wanted = wanted;
@@ -127,6 +130,8 @@ final class FetchedPartition {
         }
         nextOffset = batches.nextOffset();
         onlyEmptyBatches = !batches.hasRecords() && bytes > 0 && nextOffset < readableEnd();
+        blockedEmptyBytes =
+                batches.hasRecords() || onlyEmptyBatches || nextOffset >= response.highWatermark() ? 0 : bytes;
         return bytes;
     }
 
@@ -143,8 +148,17 @@ final class FetchedPartition {
         return true;
     }
 
+    /**
+     * Bytes that do not count toward min_bytes, or kafkajs would fetch them without pause. Valid until
+     * {@link #release}.
+     */
+    int blockedEmptyBytes() {
+        return blockedEmptyBytes;
+    }
+
     /** Closes the slice. The records in the response stay valid. */
     void release() {
+        blockedEmptyBytes = 0;
         if (reader != null) {
             reader.close();
             reader = null;

@@ -70,7 +70,7 @@ final class PendingFetch {
     /** Reading a {@link CommittedLog} directly has failed, so the next poll goes through the partition loops. */
     private boolean readFailed;
 
-    /** The available bytes on disk minus their size in the response, as of the last read; excluded from min_bytes. */
+    /** The available bytes on disk minus those of the response that count toward min_bytes, as of the last read. */
     private long framingBytes;
 
     private PendingFetch(
@@ -272,10 +272,14 @@ final class PendingFetch {
             continueOn(loop, () -> onRead(bytes, bytesMax));
             return;
         }
-        boolean tooFew = bytes < Math.min(body.minBytes(), bytesMax)
+        int counted = bytes
+                - partitions.stream()
+                        .mapToInt(FetchedPartition::blockedEmptyBytes)
+                        .sum();
+        boolean tooFew = counted < Math.min(body.minBytes(), bytesMax)
                 && remainingWaitMs() > 0
                 && partitions.stream().allMatch(FetchedPartition::isExhausted);
-        framingBytes = tooFew ? availableBytes() - bytes : 0;
+        framingBytes = tooFew ? availableBytes() - counted : 0;
         release();
         boolean skipped = false;
         for (FetchedPartition partition : partitions) {

@@ -3,7 +3,10 @@ package io.flotilla.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.system.support.KafkaRequests;
+import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.FlotillaCluster;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +18,11 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
@@ -47,6 +53,36 @@ class KafkaTransactionsTest {
 
             producer.commitTransaction();
             assertThat(read("mixed", "read_committed", 8)).containsExactly("first", "second", "open");
+        }
+    }
+
+    /** kafkajs cannot advance past filler batches, and would repeat an immediate response's fetch without pause. */
+    @Test
+    void fetchThatFindsOnlyAbortedRecordsBeforeAnOpenTransactionWaits() throws IOException {
+        CLUSTER.createTopic("blocked", 1);
+        try (var aborted = producer("blocked-1", 60_000);
+                var open = producer("blocked-2", 60_000);
+                var socket = new KafkaSocket(CLUSTER.bootstrapServers())) {
+            send(aborted, "blocked", "aborted");
+            send(open, "blocked", "open");
+            aborted.abortTransaction();
+            assertThat(read("blocked", "read_committed", 1)).isEmpty();
+
+            socket.send(
+                    KafkaRequests.fetch("blocked", Uuid.ZERO_UUID, 0)
+                            .setIsolationLevel((byte) 1)
+                            .setMaxWaitMs(600_000),
+                    12);
+            open.commitTransaction();
+
+            var partition = socket.receive(FetchResponseData.class)
+                    .responses()
+                    .get(0)
+                    .partitions()
+                    .get(0);
+            assertThat(((MemoryRecords) partition.records()).records())
+                    .extracting(record -> record.offset())
+                    .containsExactly(1L, 2L, 3L);
         }
     }
 
