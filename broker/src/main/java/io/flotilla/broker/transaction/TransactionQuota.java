@@ -13,7 +13,8 @@ public final class TransactionQuota {
     /** An id's state with its index entries, without its characters and participants; rounded up. */
     private static final int ID_BYTES = 640;
 
-    private static final int PARTICIPANT_BYTES = 96;
+    /** A tree node, a partition id and a topic id of its own; rounded up. */
+    private static final int PARTICIPANT_BYTES = 128;
 
     private final long limitBytes;
     private volatile long usedBytes;
