@@ -65,10 +65,16 @@ final class MemberValidation {
     /** As {@link #validateCommit}, but as in Kafka it accepts a non-member, and a group that is rebalancing. */
     static Optional<FlotillaError> validateTransactionalCommit(
             OffsetCommit commit, @Nullable Group group, long nowNanos) {
-        return commit.memberId().isEmpty() && commit.memberEpoch() <= 0
-                ? Optional.empty()
-                : validateCommit(commit, group, nowNanos)
-                        .filter(error -> error.code() != ErrorCode.REBALANCE_IN_PROGRESS);
+        boolean hasJoined = commit.memberEpoch() >= (commit.kafka() ? 0 : 1);
+        boolean hasMembers = group != null && group.memberCount() > 0;
+        if (!hasJoined && (commit.memberId().isEmpty() || (commit.kafka() && !hasMembers))) {
+            return Optional.empty();
+        } else if (commit.kafka() && (group == null || commit.memberId().isEmpty())) {
+            return Optional.of(GroupRequestValidation.error(
+                    group == null ? ErrorCode.ILLEGAL_GENERATION : UNKNOWN_MEMBER_ID,
+                    "group " + commit.group() + " has no such member in generation " + commit.memberEpoch()));
+        }
+        return validateCommit(commit, group, nowNanos).filter(error -> error.code() != ErrorCode.REBALANCE_IN_PROGRESS);
     }
 
     /** Returns an error that applies to the whole commit. */

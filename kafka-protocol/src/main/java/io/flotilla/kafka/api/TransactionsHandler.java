@@ -10,6 +10,7 @@ import io.flotilla.broker.transaction.TransactionCore;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
@@ -44,6 +45,9 @@ record TransactionsHandler(KafkaContext context, KafkaRequest request, CallConte
     private static final short INIT_FENCED_VERSION = 4;
     private static final short FENCED_VERSION = 2;
     private static final short ABORTABLE_VERSION = 4;
+
+    /** Older Java clients throw on COORDINATOR_LOAD_IN_PROGRESS in a TxnOffsetCommit response (KAFKA-7296). */
+    private static final short LOAD_IN_PROGRESS_VERSION = 2;
     /** KIP-890: EndTxn bumps the epoch, and TxnOffsetCommit adds its group to the transaction. */
     private static final short EPOCH_BUMP_VERSION = 5;
 
@@ -221,15 +225,27 @@ record TransactionsHandler(KafkaContext context, KafkaRequest request, CallConte
             case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
             case TRANSACTION_ABORTABLE ->
                 request.version() >= ABORTABLE_VERSION ? Errors.TRANSACTION_ABORTABLE : Errors.INVALID_TXN_STATE;
-            default -> KafkaErrors.ofCoordinator(error);
+            case COORDINATOR_LOAD_IN_PROGRESS, OVERLOADED ->
+                request.version() >= LOAD_IN_PROGRESS_VERSION
+                        ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                        : Errors.COORDINATOR_NOT_AVAILABLE;
+            default -> code(error);
         };
     }
 
     /** @param fencedVersion the first version of this API whose clients know PRODUCER_FENCED */
     private Errors code(@Nullable Throwable failure, short fencedVersion) {
-        Errors code = failure == null ? Errors.NONE : KafkaErrors.ofCoordinator(KafkaErrors.of(failure));
+        Errors code = failure == null ? Errors.NONE : code(KafkaErrors.of(failure));
         return code == Errors.PRODUCER_FENCED && request.version() < fencedVersion
                 ? Errors.INVALID_PRODUCER_EPOCH
                 : code;
+    }
+
+    /** These responses have no message, so only the log can say which limit was exceeded. */
+    private Errors code(FlotillaError error) {
+        if (error.code() == ErrorCode.POLICY_VIOLATION) {
+            context.warn("Rejected the " + request.api().key().name + " request: " + error.message());
+        }
+        return KafkaErrors.ofCoordinator(error);
     }
 }

@@ -158,7 +158,7 @@ public final class GroupApi {
                         .acls()
                         .check(caller, AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()))
                         .or(() -> TransactionErrors.checkFeatureLevel(offsetsPartitions.featureLevel()))
-                        .or(() -> GroupRequestValidation.group(commit.group(), commit.kafka()));
+                        .or(() -> GroupRequestValidation.group(commit.group()));
         if (invalid.isPresent()) {
             return CompletableFuture.failedFuture(invalid.get().exception());
         }
