@@ -104,7 +104,8 @@ public final class GroupRequestValidation {
         return text.getBytes(StandardCharsets.UTF_8).length;
     }
 
-    private static Optional<FlotillaError> regex(String regex) {
+    /** The error for an RE2 pattern that is invalid, or too large to compile. */
+    public static Optional<FlotillaError> regex(String regex) {
         int bytes = bytes(regex);
         return bytes > REGEX_BYTES_MAX
                 ? Optional.of(error(

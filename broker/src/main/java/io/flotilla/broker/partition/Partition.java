@@ -7,6 +7,7 @@ import io.flotilla.broker.isr.LeaderState;
 import io.flotilla.broker.log.FlushTask;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.PausedLog;
+import io.flotilla.broker.log.producer.ActiveProducer;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.partition.context.CommittedLogPublisher;
@@ -329,6 +330,17 @@ public final class Partition implements FollowerPartition {
     /** Serves ListOffsets. The caller runs the returned lookup off the loop. */
     public void findOffset(OffsetSearchParams params, ResultCallback<OffsetSearch> callback) {
         submit(callback, () -> guard(() -> role.findOffset(params, callback)));
+    }
+
+    /** Lists the producers that this replica remembers; works on leaders and followers. */
+    public void describeProducers(ResultCallback<List<ActiveProducer>> callback) {
+        submit(callback, () -> {
+            if (isTerminated()) {
+                callback.onFailure(role.unavailableError());
+            } else {
+                callback.onResult(log().producers().activeProducers());
+            }
+        });
     }
 
     /** Looks up the end offset of a leader epoch. */

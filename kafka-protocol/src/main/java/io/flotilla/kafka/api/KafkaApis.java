@@ -109,9 +109,10 @@ public final class KafkaApis {
                 admin(request, new QuotasHandler(context, request, caller)::handle);
             case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT ->
                 PendingResponse.of(new TransactionsHandler(context, request, caller).handle());
-            case DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS -> disabled(request);
+            case DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS ->
+                coordinator(request, new TransactionAdminHandler(context, request, caller)::handle);
             case CREATE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN ->
-                disabled(request);
+                noDelegationTokens(request);
             case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> throw request.noHandler(); // see KafkaConnection
         };
     }
@@ -126,8 +127,10 @@ public final class KafkaApis {
         return orError(request, KafkaErrors::ofCoordinator, handler);
     }
 
-    private static PendingResponse disabled(KafkaRequest request) {
-        return PendingResponse.of(CompletableFuture.completedFuture(DisabledApisHandler.handle(request)));
+    /** Responds as Kafka does when delegation tokens are disabled. */
+    private static PendingResponse noDelegationTokens(KafkaRequest request) {
+        return PendingResponse.of(CompletableFuture.completedFuture(
+                request.errorResponse(Errors.DELEGATION_TOKEN_AUTH_DISABLED, "Flotilla has no delegation tokens")));
     }
 
     /** Turns the failure of a whole request into its error response. */

@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  * The parts of a broker that serve Kafka requests. References no Kafka class, so startup need not load any.
  *
  * @param messages holds produced batches until they are appended
- * @param converters validates and converts compressed produce requests, and may block; not owned
+ * @param converters runs work that is too slow for an event loop, such as converting batches; not owned
  * @param warning for failures that a response cannot explain
  */
 public record KafkaContext(

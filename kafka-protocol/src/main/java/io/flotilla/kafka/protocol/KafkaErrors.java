@@ -42,7 +42,7 @@ public final class KafkaErrors {
         };
     }
 
-    /** For ListOffsets and OffsetForLeaderEpoch. */
+    /** For ListOffsets, OffsetForLeaderEpoch and DescribeProducers. */
     public static Errors ofOffsetLookup(FlotillaError error, boolean knowsOffsetNotAvailable) {
         return switch (error.code()) {
             case OFFSET_NOT_AVAILABLE ->

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.system.support.InProcessCluster;
-import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
 import java.util.List;
 import java.util.Map;
@@ -29,9 +28,6 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
-import org.apache.kafka.common.message.EndTxnRequestData;
-import org.apache.kafka.common.message.EndTxnResponseData;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -169,15 +165,6 @@ class KafkaAdminTest {
         return new AclBinding(
                 new ResourcePattern(type, name, PatternType.LITERAL),
                 new AccessControlEntry("User:a", "*", operation, AclPermissionType.ALLOW));
-    }
-
-    @Test
-    void aTransactionalRequestGetsAFatalError() throws Exception {
-        try (KafkaSocket socket = NODES.connect(1)) {
-            var response = socket.call(new EndTxnRequestData().setTransactionalId("tx"), 5, EndTxnResponseData.class);
-
-            assertThat(response.errorCode()).isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
-        }
     }
 
     private static String defaultReplicationFactor() throws Exception {

@@ -1,8 +1,10 @@
 package io.flotilla.broker.api.transaction;
 
+import com.google.re2j.Pattern;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.InternalTopicCreator;
 import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
+import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.broker.transaction.Enlistment;
@@ -10,13 +12,17 @@ import io.flotilla.broker.transaction.Participants;
 import io.flotilla.broker.transaction.ProducerIdAndEpoch;
 import io.flotilla.broker.transaction.TransactionCore;
 import io.flotilla.broker.transaction.TransactionErrors;
+import io.flotilla.broker.transaction.TransactionalIdState;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The transaction requests of Kafka's clients. This broker must be the id's coordinator. Futures fail with a
@@ -79,10 +85,43 @@ public final class KafkaTransactionApi {
         return write(request.id(), caller, reply -> coordinator.end(request, reply));
     }
 
+    /** Needs DESCRIBE on the id. */
+    public CompletableFuture<TransactionalIdState> describe(String id, CallContext caller) {
+        return submit(AclOperation.DESCRIBE, id, caller, reply -> coordinator.describe(id, reply));
+    }
+
+    /**
+     * Lists the ids that this broker coordinates, without checking ACLs. If a shard cannot respond, fails with
+     * COORDINATOR_LOAD_IN_PROGRESS, the only error on which Kafka's clients retry.
+     */
+    public CompletableFuture<List<TransactionalIdState>> list() {
+        return CallbackFuture.of(reply -> coordinator.list((states, errors) -> {
+            if (errors.isEmpty()) {
+                reply.onResult(states);
+            } else {
+                reply.onFailure(FlotillaError.notApplied(
+                        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, errors.get(0).message()));
+            }
+        }));
+    }
+
+    /** Compiles an RE2 pattern for whole ids. Throws a FlotillaException beyond the limits of a subscription's. */
+    public static Predicate<String> idFilter(String regex) {
+        GroupRequestValidation.regex(regex).ifPresent(error -> {
+            throw error.exception();
+        });
+        return Pattern.compile(regex)::matches;
+    }
+
     private <R> CompletableFuture<R> write(String id, CallContext caller, Consumer<ResultCallback<R>> request) {
+        return submit(AclOperation.WRITE, id, caller, request);
+    }
+
+    private <R> CompletableFuture<R> submit(
+            AclOperation operation, String id, CallContext caller, Consumer<ResultCallback<R>> request) {
         return authorizer.ifAllowed(
                 caller,
-                AclOperation.WRITE,
+                operation,
                 Resource.transactionalId(id),
                 () -> TransactionErrors.checkFeatureLevel(router.locator().featureLevel())
                         .or(() -> TransactionErrors.checkId(id))

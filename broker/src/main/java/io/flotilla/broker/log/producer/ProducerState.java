@@ -8,7 +8,9 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.SparseSequence;
 import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
@@ -161,6 +163,19 @@ public final class ProducerState {
     /** Null for an unknown producer. */
     public @Nullable ProducerStateEntry entry(long producerId) {
         return producers.get(producerId);
+    }
+
+    /** A snapshot, ordered by producer id. */
+    public List<ActiveProducer> activeProducers() {
+        List<ActiveProducer> active = new ArrayList<>(producers.size());
+        producers.forEach((id, entry) -> active.add(new ActiveProducer(
+                id,
+                entry.epoch(),
+                entry.lastSequence(),
+                entry.lastAppendMs(),
+                entry.coordinatorEpoch(),
+                entry.firstOpenOffset())));
+        return active;
     }
 
     /** The ids of the producers with an open transaction, by its first offset. */

@@ -281,13 +281,6 @@ class KafkaClientsTest {
         CLUSTER.awaitRepaired("corrupt", before);
     }
 
-    @Test
-    void transactionalProducerGetsAClearError() {
-        try (var producer = producer(Map.of("transactional.id", "payments"))) {
-            assertThatThrownBy(producer::initTransactions).hasStackTraceContaining("does not support transactions");
-        }
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
     void kcatListsProducesAndConsumes(String codec) throws Exception {
@@ -343,14 +336,6 @@ class KafkaClientsTest {
 
     private static String sha256(byte[] bytes) throws NoSuchAlgorithmException {
         return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-    }
-
-    @Test
-    void transactionalKcatGetsAClearError() throws Exception {
-        Command refused = kcat("v\n", "-P", "-t", "any", "-X", "transactional.id=payments");
-
-        assertThat(refused.code()).isNotZero();
-        assertThat(refused.output()).contains("does not support transactions");
     }
 
     private static ProcessBuilder kcatCommand(int bootstrapNode, String... arguments) {
