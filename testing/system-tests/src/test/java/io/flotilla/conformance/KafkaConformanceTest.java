@@ -3,6 +3,7 @@ package io.flotilla.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.system.support.InProcessCluster;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -11,7 +12,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Flotilla responds to each script of requests as Kafka 4.3 does. */
 class KafkaConformanceTest {
     @RegisterExtension
-    static final InProcessCluster NODE = InProcessCluster.ofNodes(1);
+    static final InProcessCluster NODE =
+            InProcessCluster.ofNodes(1, Map.of("transaction.state.log.num.partitions", "3"));
 
     @ParameterizedTest
     @MethodSource("io.flotilla.conformance.KafkaScript#all")

@@ -28,6 +28,10 @@ final class KafkaBroker implements AutoCloseable {
                 controller.listener.names=CONTROLLER
                 offsets.topic.replication.factor=1
                 offsets.topic.num.partitions=1
+                transaction.state.log.replication.factor=1
+                transaction.state.log.min.isr=1
+                transaction.state.log.num.partitions=1
+                transaction.abort.timed.out.transaction.cleanup.interval.ms=200
                 group.initial.rebalance.delay.ms=0
                 log.dirs=%s
                 """.formatted(
