@@ -1,8 +1,7 @@
 package io.flotilla.model.id;
 
-import java.util.Collections;
 import java.util.Map;
-import java.util.TreeMap;
+import org.pcollections.TreePMap;
 
 /** Internal topics, which clients may read but only brokers write. */
 public final class InternalTopics {
@@ -16,14 +15,12 @@ public final class InternalTopics {
      * The configs that {@link #TRANSACTION_STATE} must be created with and must keep, because other values can lose the
      * outcome of a transaction. Controller decisions depend on them, so a change needs a feature level.
      */
-    public static final Map<String, String> TRANSACTION_STATE_CONFIGS =
-            Collections.unmodifiableMap(new TreeMap<>(Map.of(
-                    "cleanup.policy", "compact",
-                    "durability", "synced",
-                    "max.message.bytes", "16777216",
-                    "retention.bytes", "-1",
-                    "retention.ms", "-1",
-                    "unclean.leader.election.enable", "false")));
+    public static final Map<String, String> TRANSACTION_STATE_CONFIGS = TreePMap.singleton("cleanup.policy", "compact")
+            .plus("durability", "synced")
+            .plus("max.message.bytes", "16777216")
+            .plus("retention.bytes", "-1")
+            .plus("retention.ms", "-1")
+            .plus("unclean.leader.election.enable", "false");
 
     private InternalTopics() {}
 
