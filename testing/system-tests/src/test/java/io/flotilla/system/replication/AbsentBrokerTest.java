@@ -8,6 +8,7 @@ import io.flotilla.client.Consumer;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.OperationResult;
+import io.flotilla.client.Producer;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.id.InternalTopics;
@@ -29,7 +30,13 @@ class AbsentBrokerTest {
 
     private final InProcessCluster cluster = InProcessCluster.of(
             new ClusterLayout(List.of(1), List.of(1), List.of(1, 2, 3), false),
-            Map.of("offsets.topic.num.partitions", "3", "log.free.bytes.min", "0"));
+            Map.of(
+                    "offsets.topic.num.partitions",
+                    "3",
+                    "transaction.state.log.num.partitions",
+                    "3",
+                    "log.free.bytes.min",
+                    "0"));
 
     @AfterEach
     void close() {
@@ -76,16 +83,25 @@ class AbsentBrokerTest {
     }
 
     @Test
-    void offsetsTopicGainsReplicasWhenBrokersRegister() {
+    void internalTopicsGainReplicasWhenBrokersRegister() {
         cluster.node(1).start();
         cluster.awaitReady(1);
         cluster.createTopic(new NewTopic("orders", 1, 1));
         commit();
+        try (var producer = new Producer(cluster.config(Map.of("transactional.id", "billing-1")))) {
+            producer.initTransactions();
+        }
 
         cluster.node(2).start();
         cluster.node(3).start();
 
         awaitThreeInSyncReplicas(InternalTopics.CONSUMER_OFFSETS);
+        awaitThreeInSyncReplicas(InternalTopics.TRANSACTION_STATE);
+        assertThat(cluster.admin()
+                        .transactions()
+                        .describeTransaction("billing-1")
+                        .state())
+                .isEqualTo("Empty");
         try (Consumer consumer = consumer()) {
             assertThat(consumer.committed(Set.of(ORDERS), TIMEOUT).get(ORDERS).offset())
                     .isEqualTo(7);
