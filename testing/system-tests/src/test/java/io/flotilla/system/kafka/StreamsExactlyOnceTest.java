@@ -126,6 +126,7 @@ class StreamsExactlyOnceTest {
         return committed.records().stream().anyMatch(record -> record.offset() == offset);
     }
 
+    /** The transaction timeout outlasts a slow failover: as with Kafka, a commit after the timeout is fatal. */
     private void startStreams() throws IOException {
         Path file = Files.writeString(folder.resolve("streams.properties"), """
                 bootstrap.servers=%s
@@ -133,6 +134,7 @@ class StreamsExactlyOnceTest {
                 processing.guarantee=exactly_once_v2
                 replication.factor=3
                 commit.interval.ms=1000
+                transaction.timeout.ms=60000
                 session.timeout.ms=6000
                 """.formatted(
                         CLUSTER.layout().bootstrapServers(), folder));
