@@ -62,7 +62,7 @@
   <!-- The files that a rule does not apply to. -->
   <module name="SuppressionSingleFilter">
     <property name="id" value="mainPackageInfo"/>
-    <property name="files" value="/src/test/java/"/>
+    <property name="files" value="/src/test/(java|clients)/"/>
   </module>
   <module name="SuppressionSingleFilter">
     <property name="id" value="mainTypeJavadoc"/>

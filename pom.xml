@@ -211,6 +211,7 @@
               <includes>
                 <include>src/main/java/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
+                <include>src/test/clients/**/*.java</include>
               </includes>
               <palantirJavaFormat><version>${palantir.version}</version><formatJavadoc>true</formatJavadoc></palantirJavaFormat>
               <removeUnusedImports/>

@@ -17,7 +17,7 @@
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
 #   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20)
 #   --mutants        also check that the simulator catches known bugs, for three and a half minutes
-#   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker and a comparison with a Kafka broker
+#   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker, Flink and a comparison with a Kafka broker
 #   --packages       the full suite, then build the packages from the last commit and install them (check-packages.sh)
 #   --jdk DIR        build and test on the JDK (17 or later) in DIR
 #
@@ -204,6 +204,11 @@ fetch_kafka() {
     "${get[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
 }
 
+fetch_flink() {
+  mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-flink/pom.xml \
+    dependency:copy-dependencies -DoutputDirectory="$PWD/target/flink"
+}
+
 install_tools() {
   local packages=(shellcheck)
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
@@ -215,6 +220,9 @@ install_tools() {
   $full || return 0
   ensure_host_tools
   fetch_kafka || die "could not download Kafka's jars"
+  if $kafka && [[ -z $share || $plan == */FlinkExactlyOnceTest.java* ]]; then
+    fetch_flink || die "could not download Flink's jars"
+  fi
 }
 
 start_engine() {
