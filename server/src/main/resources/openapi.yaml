@@ -62,6 +62,10 @@ paths:
           in: query
           description: For a page, 100 by default and at most 10,000. A tail is unlimited by default.
           schema: {type: integer, format: int64, minimum: 1}
+        - name: isolation_level
+          in: query
+          description: read_committed skips aborted records, and ends before the oldest open transaction.
+          schema: {type: string, enum: [read_committed, read_uncommitted], default: read_committed}
         - name: Last-Event-ID
           in: header
           description: Overrides cursor.
@@ -185,6 +189,10 @@ paths:
         - {name: partition, in: query, description: The default is all partitions., schema: {type: integer, minimum: 0}}
         - {name: position, in: query, schema: {type: string, enum: [earliest, latest], default: earliest}}
         - {name: timestamp_ms, in: query, description: Instead of position., schema: {type: integer, format: int64, minimum: 0}}
+        - name: isolation_level
+          in: query
+          description: read_committed skips aborted records, and ends before the oldest open transaction.
+          schema: {type: string, enum: [read_committed, read_uncommitted], default: read_committed}
       responses:
         "200":
           description: A partition without a record at or after timestamp_ms has its end offset.

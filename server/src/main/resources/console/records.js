@@ -26,6 +26,7 @@ class RecordBrowser {
   offset = h("input", { type: "number", min: "0", value: "0" });
   time = h("input", { type: "datetime-local", step: "1" });
   filter = h("input", { type: "search", placeholder: "in key, value or header" });
+  isolation = select({ read_committed: "Committed", read_uncommitted: "Uncommitted" });
   view = select({ text: "Text", json: "JSON", hex: "Hex" });
   tailButton = button("Tail", () => (this.events ? this.stop("Tail stopped.") : this.tail()));
   more = button("Read more", () => this.read(this.cursor));
@@ -64,7 +65,7 @@ class RecordBrowser {
     showStart();
     this.view.onchange = () => this.show();
     const form = h("form", { className: "row" }, field("Partition", this.partition), field("From", this.from), offset, moment);
-    form.append(field("Filter", this.filter), field("View as", this.view), h("button", {}, "Read"), this.tailButton);
+    form.append(field("Isolation", this.isolation), field("Filter", this.filter), field("View as", this.view), h("button", {}, "Read"), this.tailButton);
     form.onsubmit = (event) => {
       event.preventDefault();
       this.read();
@@ -75,7 +76,8 @@ class RecordBrowser {
 
   /** @param {Record<string, string>} start */
   query(start) {
-    return { encoding: "base64", ...(this.partition.value && { partition: this.partition.value }), ...start };
+    const partition = this.partition.value;
+    return { encoding: "base64", isolation_level: this.isolation.value, ...(partition && { partition }), ...start };
   }
 
   /** @returns {Record<string, string>} */

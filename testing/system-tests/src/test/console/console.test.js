@@ -123,6 +123,12 @@ test("records are browsed by offset and time, filtered, and shown as text, JSON 
   await field("Filter").fill("SKU-149");
   await click("Read");
   await see("1 of 150 records match");
+
+  await field("Isolation").selectOption("Uncommitted");
+  const uncommitted = page.waitForResponse(/isolation_level=read_uncommitted/);
+  await click("Read");
+  assert.equal((await uncommitted).status(), 200);
+  await field("Isolation").selectOption("Committed");
 });
 
 test("a published record appears in the tail, with its markup as text", async () => {

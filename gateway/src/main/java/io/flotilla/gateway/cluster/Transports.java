@@ -20,7 +20,7 @@ public interface Transports {
 
     ProduceTransport produce(CallContext caller, Executor loop);
 
-    FetchTransport fetch(CallContext caller, Executor loop);
+    FetchTransport fetch(CallContext caller, Executor loop, boolean readCommitted);
 
     /** Sends to the group's coordinator according to this broker's metadata, whatever endpoint is passed. */
     GroupTransport group(String group, CallContext caller, Executor loop);

@@ -76,7 +76,14 @@ final class GatewayMember implements RecordFeed.Listener {
         GatewayContext context = session.context;
         this.session = session;
         this.settings = settings;
-        this.feed = new RecordFeed(context, session.memory, session.caller, session::execute, settings.reset(), this);
+        this.feed = new RecordFeed(
+                context,
+                session.memory,
+                session.caller,
+                session::execute,
+                settings.reset(),
+                settings.readCommitted(),
+                this);
         this.window = new AckWindow(session.sink.memory(), this::onAcked);
         String memberId = context.uuids().get().toString();
         this.transactional =

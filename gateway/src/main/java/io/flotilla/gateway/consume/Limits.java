@@ -4,6 +4,7 @@ import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.Position;
 import java.util.concurrent.TimeUnit;
 
@@ -40,6 +41,14 @@ final class Limits {
         if (Position.forNumber(position) == null) {
             throw invalid("position " + position + " is unknown; use POSITION_EARLIEST or POSITION_LATEST");
         }
+    }
+
+    static boolean isReadCommitted(int isolationLevel) {
+        if (IsolationLevel.forNumber(isolationLevel) == null) {
+            throw invalid("isolation_level " + isolationLevel + " is unknown; use ISOLATION_LEVEL_READ_COMMITTED or"
+                    + " ISOLATION_LEVEL_READ_UNCOMMITTED");
+        }
+        return isolationLevel != IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED_VALUE;
     }
 
     static FlotillaException invalid(String message) {

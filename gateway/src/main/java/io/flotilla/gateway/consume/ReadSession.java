@@ -6,6 +6,7 @@ import io.flotilla.client.internal.fetch.FetchTransport.FoundOffset;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetListener;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetQuestion;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
+import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
@@ -39,6 +40,7 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
     private @Nullable RecordFeed feed;
     private @Nullable FlotillaError failure;
     private int messageBytesMax;
+    private boolean readCommitted;
     private long recordsLeft;
     private int partitionCount;
     private int pendingLookups;
@@ -57,6 +59,7 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
 
     void start() {
         messageBytesMax = Limits.messageBytes(request.getMaxMessageBytes());
+        readCommitted = Limits.isReadCommitted(request.getIsolationLevelValue());
         Limits.requireKnownPosition(request.getPositionValue());
         Limits.requireNotNegative("partition", request.getPartition());
         Limits.requireNotNegative("offset", request.getOffset());
@@ -83,7 +86,7 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
             throw Limits.invalid("offset is ambiguous because topic '" + topic.name() + "' has " + count
                     + " partitions; set partition, or use offsets");
         }
-        feed = new RecordFeed(context, memory, caller, this::execute, ResetPolicy.NONE, this);
+        feed = new RecordFeed(context, memory, caller, this::execute, ResetPolicy.NONE, readCommitted, this);
         addPartitions(topic, request.hasPartition() ? 1 : count, partition -> {
             // Look up the end first: an unmatched timestamp starts there, and must not skip newer records.
             find(partition, OffsetSpec.LATEST, end -> findStart(partition, end));
@@ -107,15 +110,15 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
         int number = partition.name.partition();
         if (request.containsOffsets(number) || request.hasOffset()) {
             long offset = request.getOffsetsOrDefault(number, request.getOffset());
-            find(partition, OffsetSpec.EARLIEST, earliest -> {
-                if (offset < earliest || offset > end) {
-                    throw Limits.error(
-                            ErrorCode.OFFSET_OUT_OF_RANGE,
-                            "offset " + offset + " of " + partition.name + " is out of range; use " + earliest + " to "
-                                    + end);
-                }
-                startAt(partition, offset);
-            });
+            if (offset > end && readCommitted) { // an offset behind an open transaction is valid, and waits for it
+                find(
+                        Objects.requireNonNull(feed).uncommittedLookup(),
+                        partition,
+                        OffsetSpec.LATEST,
+                        highWatermark -> startInRange(partition, offset, highWatermark));
+            } else {
+                startInRange(partition, offset, end);
+            }
         } else if (request.hasTimestampMs()) {
             find(partition, OffsetSpec.TIMESTAMP, offset -> startAt(partition, offset < 0 ? end : offset));
         } else if (request.getPosition() == Position.POSITION_LATEST) {
@@ -123,6 +126,18 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
         } else {
             startAtEarliest(partition);
         }
+    }
+
+    private void startInRange(PartitionPosition partition, long offset, long end) {
+        find(partition, OffsetSpec.EARLIEST, earliest -> {
+            if (offset < earliest || offset > end) {
+                throw Limits.error(
+                        ErrorCode.OFFSET_OUT_OF_RANGE,
+                        "offset " + offset + " of " + partition.name + " is out of range; use " + earliest + " to "
+                                + end);
+            }
+            startAt(partition, offset);
+        });
     }
 
     private void startAtEarliest(PartitionPosition partition) {
@@ -141,9 +156,13 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
     }
 
     private void find(PartitionPosition partition, OffsetSpec spec, LongConsumer then) {
+        find(Objects.requireNonNull(feed).lookup(), partition, spec, then);
+    }
+
+    private void find(OffsetLookup lookup, PartitionPosition partition, OffsetSpec spec, LongConsumer then) {
         pendingLookups++;
         OffsetQuestion query = new OffsetQuestion(spec, request.getTimestampMs());
-        Objects.requireNonNull(feed).lookup().find(partition.name, query, Limits.TIMEOUT_MS, new OffsetListener() {
+        lookup.find(partition.name, query, Limits.TIMEOUT_MS, new OffsetListener() {
             @Override
             public void found(FoundOffset found) {
                 pendingLookups--;

@@ -49,6 +49,7 @@ final class RecordFeed {
     private final Listener listener;
     private final BudgetedFetchTransport transport;
     private final OffsetLookup lookup;
+    private final OffsetLookup uncommittedLookup;
     private final FetchBuffer events = new FetchBuffer();
     private final Fetcher fetcher;
     private final Map<PartitionName, Assigned> assigned = new LinkedHashMap<>();
@@ -97,6 +98,7 @@ final class RecordFeed {
             CallContext caller,
             Executor loop,
             ResetPolicy reset,
+            boolean readCommitted,
             Listener listener) {
         this.memory = memory;
         this.controllerLost = context.controllerLost();
@@ -105,9 +107,11 @@ final class RecordFeed {
         RandomGenerator random = context.newRandom();
         MetadataFollower metadata = new MetadataFollower(
                 context.transports().watch(caller, loop), List.of(context.self()), Limits.RETRY_BACKOFF, random);
-        FetchTransport direct = context.transports().fetch(caller, loop);
+        FetchTransport direct = context.transports().fetch(caller, loop, readCommitted);
         this.transport = new BudgetedFetchTransport(direct, memory, context.clock(), wake, this::takeEvents);
         this.lookup = new OffsetLookup(metadata, transport, Limits.RETRY_BACKOFF, random);
+        this.uncommittedLookup = new OffsetLookup(
+                metadata, context.transports().fetch(caller, loop, false), Limits.RETRY_BACKOFF, random);
         // The fetcher's buffer limit, wait and timeout are unbounded: BudgetedFetchTransport enforces its own.
         FetchSettings settings = new FetchSettings(
                 new FetchSettings.Sizes(1, BudgetedFetchTransport.FETCH_BYTES, Long.MAX_VALUE),
@@ -120,6 +124,11 @@ final class RecordFeed {
 
     OffsetLookup lookup() {
         return lookup;
+    }
+
+    /** Finds offsets up to the high watermark, whatever the feed's isolation level. */
+    OffsetLookup uncommittedLookup() {
+        return uncommittedLookup;
     }
 
     /** The error of a partition that has no intact replica online, once the buffered records are delivered. */
@@ -192,6 +201,7 @@ final class RecordFeed {
     long advance(long now, boolean blocked) {
         long wait = yieldMemory(now, blocked);
         wait = Math.min(wait, fetcher.advance(now));
+        wait = Math.min(wait, uncommittedLookup.advance(now));
         takeEvents(null);
         wait = Math.min(wait, transport.advance(now, polled, bufferedBytes));
         wait = Math.min(wait, transport.checkProgress(now, buffered.isEmpty() && !assigned.isEmpty(), controllerLost));

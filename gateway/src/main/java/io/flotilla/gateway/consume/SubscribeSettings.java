@@ -21,7 +21,8 @@ record SubscribeSettings(
         int unackedRecordsMax,
         int ackTimeoutMs,
         int messageBytesMax,
-        boolean transactional) {
+        boolean transactional,
+        boolean readCommitted) {
     /** The default of max.poll.interval.ms, which the Java consumer sends as its rebalance timeout. */
     private static final int REBALANCE_TIMEOUT_MS_MIN = 300_000;
 
@@ -43,7 +44,8 @@ record SubscribeSettings(
                 Limits.inRange("max_unacked_records", request.getMaxUnackedRecords(), 1, 1_000_000, 5_000),
                 Limits.inRange("ack_timeout_ms", request.getAckTimeoutMs(), 1_000, 3_600_000, 60_000),
                 Limits.messageBytes(request.getMaxMessageBytes()),
-                request.getTransactional());
+                request.getTransactional(),
+                Limits.isReadCommitted(request.getIsolationLevelValue()));
     }
 
     GroupSettings groupSettings() {

@@ -4,7 +4,7 @@ import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.api.transaction.TransactionApi;
+import io.flotilla.broker.api.transaction.TransactAttempts;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.gateway.consume.AckToken;
@@ -53,7 +53,7 @@ public final class PendingTransact {
     private final CompletableFuture<TransactResponse> response = new CompletableFuture<>();
     private final AbortSignal abort = new AbortSignal();
     private final GatewayContext context;
-    private final TransactionApi transactions;
+    private final TransactAttempts transactions;
     private final PublishRouter router;
     private final int number;
     private final int timeoutMs;
@@ -74,7 +74,7 @@ public final class PendingTransact {
     /** @param number distinguishes the calls of this broker */
     PendingTransact(
             GatewayContext context,
-            TransactionApi transactions,
+            TransactAttempts transactions,
             PublishRouter router,
             int number,
             CallContext caller,

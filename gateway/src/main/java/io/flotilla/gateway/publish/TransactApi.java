@@ -1,6 +1,6 @@
 package io.flotilla.gateway.publish;
 
-import io.flotilla.broker.api.transaction.TransactionApi;
+import io.flotilla.broker.api.transaction.TransactAttempts;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.proto.v1.TransactRequest;
@@ -9,11 +9,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Commits records and acknowledgements in one transaction per call. Thread-safe; never blocks. */
 public final class TransactApi {
     private final GatewayContext context;
-    private final TransactionApi transactions;
+    private final TransactAttempts transactions;
     private final PublishRouter router;
     private final AtomicInteger calls = new AtomicInteger();
 
-    public TransactApi(GatewayContext context, TransactionApi transactions) {
+    public TransactApi(GatewayContext context, TransactAttempts transactions) {
         this.context = context;
         this.transactions = transactions;
         this.router = new PublishRouter(context);

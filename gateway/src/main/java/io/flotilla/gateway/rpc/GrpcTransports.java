@@ -53,8 +53,9 @@ public record GrpcTransports(
     }
 
     @Override
-    public FetchTransport fetch(CallContext caller, Executor loop) {
-        return new GrpcFetchTransport(new CallerChannels(channels, caller, UnaryOperator.identity()), loop);
+    public FetchTransport fetch(CallContext caller, Executor loop, boolean readCommitted) {
+        return new GrpcFetchTransport(
+                new CallerChannels(channels, caller, UnaryOperator.identity()), loop, true, readCommitted);
     }
 
     @Override

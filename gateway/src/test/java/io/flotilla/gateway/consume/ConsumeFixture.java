@@ -123,6 +123,10 @@ final class ConsumeFixture extends ManualLoop implements Transports {
         image = image.withTopics(MetadataImage.EMPTY.topics().with(topic)).withRevision(image.revision() + 1);
     }
 
+    void setFeatureLevel(int level) {
+        image = image.withFeatureLevel(level);
+    }
+
     Sink<ReadResponse> read(ReadRequest.Builder request, int capacity) {
         Sink<ReadResponse> sink = new Sink<>();
         sink.capacity = capacity;
@@ -186,7 +190,7 @@ final class ConsumeFixture extends ManualLoop implements Transports {
     }
 
     @Override
-    public FetchTransport fetch(CallContext caller, Executor loop) {
+    public FetchTransport fetch(CallContext caller, Executor loop, boolean readCommitted) {
         return leader.transport(loop);
     }
 

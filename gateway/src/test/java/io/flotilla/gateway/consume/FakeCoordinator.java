@@ -25,6 +25,9 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     final ArrayDeque<Commit> commits = new ArrayDeque<>();
     List<Integer> owned = List.of();
     boolean left;
+    /** Whether an open transaction holds the offsets. */
+    boolean unstable;
+
     Executor loop = Runnable::run;
     private @Nullable JoinListener member;
 
@@ -78,6 +81,10 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     @Override
     public void fetchOffsets(
             Call call, Collection<GroupPartition> partitions, boolean renew, ResponseListener<Offsets> listener) {
+        if (unstable) {
+            loop.execute(() -> listener.failed(FlotillaError.notApplied(ErrorCode.UNSTABLE_OFFSET_COMMIT, "pending")));
+            return;
+        }
         Map<GroupPartition, Committed> found = new TreeMap<>();
         for (GroupPartition partition : partitions) {
             Long offset = committed.get(partition.name().partition());

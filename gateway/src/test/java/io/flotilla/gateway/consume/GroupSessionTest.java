@@ -3,6 +3,7 @@ package io.flotilla.gateway.consume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ConsumedRecord;
@@ -54,6 +55,28 @@ class GroupSessionTest {
         gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
         assertThat(commit()).isEqualTo(Map.of(0, 6L));
         assertThat(sink.last().getCommittedDeliveryId()).isEqualTo(3);
+    }
+
+    @Test
+    void aMemberWaitsForPendingOffsetsLongerThanItsRequestTimeout() {
+        leader.append(0, 4, 1);
+        coordinator.unstable = true;
+        join(subscribe);
+        gateway.pass(3 * Limits.TIMEOUT_MS);
+        assertThat(sink.status).isEqualTo("open");
+        assertThat(offsets()).isEmpty();
+
+        coordinator.committed.put(0, 3L);
+        coordinator.unstable = false;
+        gateway.pass(2_000);
+        assertThat(offsets()).containsExactly(3L);
+    }
+
+    @Test
+    void aTransactionalStreamNeedsTheFeatureLevel() {
+        gateway.setFeatureLevel(FeatureRange.TRANSACTIONS - 1);
+        send(ConsumeRequest.newBuilder().setSubscribe(subscribe.setTransactional(true)));
+        assertThat(sink.status).startsWith("UNSUPPORTED_VERSION");
     }
 
     @Test

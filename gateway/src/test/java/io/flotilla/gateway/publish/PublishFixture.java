@@ -49,6 +49,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     final List<Sent> sent = new ArrayList<>();
     final CompletableFuture<Long> controllerRevision = new CompletableFuture<>();
     final MemoryBudget budget = new MemoryBudget(1 << 20, 10_000, this);
+    final GatewayContext context;
     final PublishApi api;
     int openStreams;
     long producerIds;
@@ -102,7 +103,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                 () -> controllerRevision,
                 (revision, caller) -> CompletableFuture.completedFuture(image),
                 Authorizer.DISABLED);
-        api = new PublishApi(new GatewayContext(
+        context = new GatewayContext(
                 new Endpoint("localhost", 1),
                 () -> image,
                 () -> controllerLost,
@@ -112,7 +113,8 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                 List.of(this),
                 budget,
                 this,
-                () -> new UUID(0, 0)));
+                () -> new UUID(0, 0));
+        api = new PublishApi(context);
     }
 
     /** Gives the topic one partition per leader, in a new leader epoch. */
@@ -126,6 +128,10 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                             List.of(), List.of(), List.of(), leaders[i], leaderEpoch, 0, -1, PartitionPlan.NONE));
         }
         image = image.withTopics(image.topics().with(topic));
+    }
+
+    void setFeatureLevel(int level) {
+        image = image.withFeatureLevel(level);
     }
 
     void deleteTopic() {
@@ -165,7 +171,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     }
 
     @Override
-    public FetchTransport fetch(CallContext caller, Executor loop) {
+    public FetchTransport fetch(CallContext caller, Executor loop, boolean readCommitted) {
         throw new UnsupportedOperationException();
     }
 

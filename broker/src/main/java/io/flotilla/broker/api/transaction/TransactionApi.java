@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
  * The transaction requests of gRPC clients, which any broker forwards to the coordinator. Each needs WRITE on the
  * transactional id. Futures fail with a FlotillaException. Thread-safe; never blocks.
  */
-public final class TransactionApi {
+public final class TransactionApi implements TransactAttempts {
     private final TransactionRouter router;
     private final Authorizer authorizer;
 
@@ -47,7 +47,7 @@ public final class TransactionApi {
                         .build());
     }
 
-    /** Starts an attempt of a Transact request, and aborts any earlier attempt. Empty if the request has committed. */
+    @Override
     public CompletableFuture<Optional<TransactionalProducer>> beginAttempt(
             InitTransactionsRequest request, TransactSequence sequence, CallContext caller) {
         return forward(
@@ -57,7 +57,7 @@ public final class TransactionApi {
                 .thenApply(response -> response.hasProducer() ? Optional.of(response.getProducer()) : Optional.empty());
     }
 
-    /** Commits or aborts an attempt that {@link #beginAttempt} started. */
+    @Override
     public CompletableFuture<?> endAttempt(
             EndTransactionRequest request, TransactSequence sequence, CallContext caller) {
         return forward(

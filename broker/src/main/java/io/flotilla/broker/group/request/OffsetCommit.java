@@ -38,7 +38,8 @@ public record OffsetCommit(
 
     /** Whether every offset is conditional. Owning the partitions then replaces the member epoch as the fence. */
     public boolean isConditional() {
-        return offsets.stream().allMatch(entry -> entry.expected().isPresent());
+        return !offsets.isEmpty()
+                && offsets.stream().allMatch(entry -> entry.expected().isPresent());
     }
 
     public OffsetCommit {

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 
 /** Returns the offsets at which a read would start, by opening one and taking its first response. Thread-safe. */
 record OffsetsRoute(ApiCall call) implements ResponseSink<ReadResponse> {
-    static final List<String> PARAMETERS = List.of("partition", "position", "timestamp_ms");
+    static final List<String> PARAMETERS = List.of("partition", "position", "timestamp_ms", "isolation_level");
     private static final long TIMEOUT_MS = 10_000;
 
     static void list(ApiCall call) {

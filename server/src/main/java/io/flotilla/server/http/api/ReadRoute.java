@@ -6,6 +6,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.security.AclOperation;
+import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
@@ -18,8 +19,8 @@ import java.util.stream.Stream;
 
 /** Reads one page of a topic, or streams it as server-sent events if the client accepts them. Thread-safe. */
 final class ReadRoute {
-    static final List<String> PARAMETERS =
-            List.of("partition", "position", "offset", "timestamp_ms", "cursor", "max_records", "encoding");
+    static final List<String> PARAMETERS = List.of(
+            "partition", "position", "offset", "timestamp_ms", "cursor", "max_records", "encoding", "isolation_level");
 
     private static final int PAGE_RECORDS_DEFAULT = 100;
     private static final int PAGE_RECORDS_MAX = 10_000;
@@ -95,7 +96,13 @@ final class ReadRoute {
             throw HttpException.invalid(400, String.join(" and ", starts) + " each say where to start; give one");
         }
         boolean latest = call.choice("position", "earliest", "latest").equals("latest");
+        boolean committed = call.choice("isolation_level", "read_committed", "read_uncommitted")
+                .equals("read_committed");
         ReadRequest.Builder request = ReadRequest.newBuilder()
+                .setIsolationLevel(
+                        committed
+                                ? IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                                : IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED)
                 .setTopic(call.resource())
                 .setPosition(latest ? Position.POSITION_LATEST : Position.POSITION_EARLIEST)
                 .setStopAtEnd(!tail)

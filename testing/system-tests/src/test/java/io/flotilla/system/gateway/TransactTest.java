@@ -16,6 +16,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.model.wire.StatusErrors;
@@ -32,7 +33,9 @@ import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
+import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.MetadataUtils;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -43,6 +46,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
@@ -411,6 +415,11 @@ class TransactTest {
                     AclOperation.READ,
                     acking(stream, 0).addTopics(topic("open", "v")),
                     ErrorCode.GROUP_AUTHORIZATION_FAILED);
+            deny(
+                    Resource.transactionalId("acl"),
+                    AclOperation.WRITE,
+                    request("acl", 1, topic("open", "v")),
+                    ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
         }
         publish("open", "end");
         assertThat(awaitValues("open", 1)).containsExactly("end");
@@ -435,6 +444,32 @@ class TransactTest {
                 .contains("more than 100 topics");
         assertThat(awaitValues("web", 1)).containsExactly("a");
         assertThat(awaitValues("web-too", 1)).containsExactly("b");
+    }
+
+    @Test
+    void bytesCountAgainstTheProducerQuota() throws Exception {
+        create("metered", 1);
+        var quota = new QuotaKey("", "greedy", QuotaKey.Type.PRODUCER_BYTE_RATE);
+        CLUSTER.admin().security().alterQuotas(Map.of(quota, OptionalLong.of(1_000)));
+        Metadata greedy = new Metadata();
+        greedy.put(Metadata.Key.of("flotilla-client-id", Metadata.ASCII_STRING_MARSHALLER), "greedy");
+        create("after-quota", 1); // once its replicas are online, every broker has applied the quota too
+
+        client(1)
+                .streams()
+                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(greedy))
+                .transact(request("metered", 1, topic("metered", "x".repeat(500_000)))
+                        .build());
+
+        HttpRequest next = HttpRequest.newBuilder(
+                        URI.create("http://" + CLUSTER.layout().http(1) + "/v1/transactions"))
+                .header("Flotilla-Client-Id", "greedy")
+                .POST(HttpRequest.BodyPublishers.ofString("{}"))
+                .build();
+        assertThat(HttpClient.newHttpClient()
+                        .send(next, HttpResponse.BodyHandlers.ofString())
+                        .statusCode())
+                .isEqualTo(429);
     }
 
     /** Posts JSON that is written with single quotes, and checks the response against the OpenAPI file. */
