@@ -4,13 +4,20 @@ import static io.flotilla.system.support.ClientProcess.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.common.collect.Iterators;
+import com.google.protobuf.ByteString;
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.IsolationLevel;
+import io.flotilla.proto.v1.Position;
+import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Repository;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.system.support.TcpProxy;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
@@ -26,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -53,11 +61,19 @@ class StubLanguagesTest {
     private static final int PARTITIONS = 6;
     private static final int RECORDS = 100_000;
     private static final int QUARTER = RECORDS / 4;
+    private static final int BACKLOG = 4_000;
     private static final int KILLED = 128 + 9;
 
     @RegisterExtension
-    static final TestCluster CLUSTER =
-            TestCluster.ofNodes(3, Map.of("http.api.enable", "true", "group.consumer.heartbeat.interval.ms", "500"));
+    static final TestCluster CLUSTER = TestCluster.ofNodes(
+            3,
+            Map.of(
+                    "http.api.enable",
+                    "true",
+                    "group.consumer.heartbeat.interval.ms",
+                    "500",
+                    "transaction.state.log.num.partitions",
+                    "3"));
 
     private final List<ClientProcess> clients = new ArrayList<>();
 
@@ -77,7 +93,9 @@ class StubLanguagesTest {
     @CsvSource({"python, order-1, billing", "node, order-2, shipping", "java, order-3, audit"})
     void examplesProduceConsumeAndCommit(String language, String key, String group) throws IOException {
         require(language);
-        List<String> commands = readmeCommands(language);
+        List<String> commands = readmeCommands(language).stream()
+                .filter(command -> !command.contains("transform"))
+                .toList();
         assertThat(commands).hasSize(2);
         for (String command : commands) {
             assertFails(command, "NOT_FOUND");
@@ -205,6 +223,103 @@ class StubLanguagesTest {
         System.out.printf(
                 "verdict: %d records read; repeated %s, of which %d had an unconfirmed acknowledgement%n",
                 log.values().size(), log.repeats(), log.repeatsAfterAck());
+    }
+
+    /** The first SIGKILL comes at any point of a backlog, and the other two in the middle of a transaction. */
+    @Test
+    void transformExampleIsExactlyOnceThroughKillsOfItselfAndItsBroker() throws IOException {
+        require("python");
+        assertThat(Files.readAllLines(Repository.ROOT.resolve("examples/python/transform.py")))
+                .hasSizeLessThanOrEqualTo(30);
+        CLUSTER.createTopic("source", PARTITIONS, 3);
+        CLUSTER.createTopic("target", PARTITIONS, 3);
+        String command = readmeCommands("python").stream()
+                .filter(line -> line.contains("transform"))
+                .findFirst()
+                .orElseThrow()
+                .replaceFirst("127.*", CLUSTER.client(1) + "," + CLUSTER.client(2) + " source target transform");
+        int records = 5 * BACKLOG;
+
+        try (var reader = new StubClient(CLUSTER.client(3))) {
+            try (ClientProcess killed = start(command)) {
+                feedAndAwaitProgress(reader, 0, killed);
+            }
+            ClientProcess second = start(command);
+            killInTransaction(reader, 1, second, second::close);
+            ClientProcess example = start(command);
+            killInTransaction(reader, 3, example, () -> {
+                CLUSTER.node(1).handle().destroyForcibly();
+                assertThat(CLUSTER.node(1).awaitExit(TIMEOUT)).isEqualTo(KILLED);
+            });
+            awaitCommitted("transform", records, example);
+            assertThat(example.errors()).contains("UNAVAILABLE");
+
+            Await.until(
+                    "all output is readable",
+                    TIMEOUT,
+                    () -> target(reader, IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED)
+                                    .size()
+                            >= records);
+            List<ConsumedRecord> output = target(reader, IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED);
+            assertThat(output.stream()
+                            .map(record -> Integer.parseInt(record.getValue().toStringUtf8()))
+                            .sorted()
+                            .toList())
+                    .isEqualTo(IntStream.range(0, records).boxed().toList());
+            int aborted = target(reader, IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED)
+                            .size()
+                    - records;
+            assertThat(aborted).as("records of interrupted transactions").isPositive();
+            System.out.printf("verdict: %d records copied once; %d more were written and aborted%n", records, aborted);
+        }
+    }
+
+    /** Holds the group's offsets, so that the example's next transaction appends its records and then has to wait. */
+    private static void killInTransaction(StubClient reader, int round, ClientProcess example, Runnable kill) {
+        feedAndAwaitProgress(reader, round, example); // or the example would wait before its first delivery
+        awaitCommitted("transform", (round + 1) * BACKLOG, example);
+        try (var holder = new OpenTransaction(reader, "holder")) {
+            holder.commitOffsets("transform", "source", PARTITIONS, 0);
+            feedAndAwaitProgress(reader, round + 1, example);
+            kill.run();
+        }
+    }
+
+    /** Publishes the next numbers, and waits until the example has appended 100 of them. */
+    private static void feedAndAwaitProgress(StubClient reader, int round, ClientProcess example) {
+        ReadRequest latest = ReadRequest.newBuilder()
+                .setTopic("target")
+                .setPosition(Position.POSITION_LATEST)
+                .setStopAtEnd(true)
+                .setIsolationLevel(IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED)
+                .build();
+        LongSupplier appended =
+                () -> Iterators.getLast(reader.streams().read(latest)).getNextOffsetsMap().values().stream()
+                        .mapToLong(Long::longValue)
+                        .sum();
+        long before = appended.getAsLong();
+        PublishRequest.Builder input = PublishRequest.newBuilder().setTopic("source");
+        for (int n = round * BACKLOG; n < (round + 1) * BACKLOG; n++) {
+            ByteString number = ByteString.copyFromUtf8(Integer.toString(n));
+            input.addRecordsBuilder().setKey(number).setValue(number);
+        }
+        assertThat(reader.streams().publish(input.build()).hasError()).isFalse();
+        Await.until("the example makes progress", TIMEOUT, () -> {
+            example.assertRunning();
+            return appended.getAsLong() >= before + 100;
+        });
+    }
+
+    private static List<ConsumedRecord> target(StubClient reader, IsolationLevel isolation) {
+        List<ConsumedRecord> records = new ArrayList<>();
+        reader.streams()
+                .read(ReadRequest.newBuilder()
+                        .setTopic("target")
+                        .setStopAtEnd(true)
+                        .setIsolationLevel(isolation)
+                        .build())
+                .forEachRemaining(response -> records.addAll(response.getRecordsList()));
+        return records;
     }
 
     /** Skips the test if the tool is missing, or fails it in CI. */
