@@ -2,7 +2,7 @@
 # Runs the production components in a deterministic simulation. Each seed determines the cluster, workload and faults. The
 # replication invariants are checked after every event; at the end all faults are healed and the cluster must converge.
 #
-# Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--mutant NAME]
+# Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--transactions] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
 #   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
@@ -10,6 +10,7 @@
 #   --minutes M  start no new seed after M minutes
 #   --threads T  seeds to run in parallel (default: one per core)
 #   --alone      skip the saved seeds (those that failed before in this checkout)
+#   --transactions  skip the seeds without transactional producers
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved
 #

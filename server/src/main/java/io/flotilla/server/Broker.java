@@ -5,6 +5,7 @@ import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.WatchManager;
 import io.flotilla.broker.api.transaction.KafkaTransactionApi;
+import io.flotilla.broker.api.transaction.TransactionApi;
 import io.flotilla.broker.clock.PeerClockPoller;
 import io.flotilla.broker.group.GroupSettings;
 import io.flotilla.broker.log.disk.DiskProbe;
@@ -156,6 +157,10 @@ public final class Broker {
     /** For callers that are not gRPC services. */
     public KafkaTransactionApi kafkaTransactionApi() {
         return services.kafkaTransactions;
+    }
+
+    public TransactionApi transactionApi() {
+        return services.transactions;
     }
 
     public List<ServerServiceDefinition> clientServices() {

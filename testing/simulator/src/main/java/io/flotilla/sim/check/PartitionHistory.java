@@ -27,6 +27,16 @@ public final class PartitionHistory {
      */
     private long highestHighWatermark;
 
+    /** The highest high watermark of a deposed leader. */
+    private long claimedHighWatermark;
+
+    private final LogTransactions transactions = new LogTransactions();
+    /** Whether any record has had a key, which only those of compacted topics do. */
+    private boolean keyed;
+
+    private boolean complete = true;
+    private long recordedEnd;
+
     /** Records acknowledged with acks=all, by offset. */
     public NavigableMap<Long, AckedRecord> acked() {
         return Collections.unmodifiableNavigableMap(acked);
@@ -40,6 +50,50 @@ public final class PartitionHistory {
     /** Offset after the last acknowledged record, 0 without one. */
     public long ackedEnd() {
         return acked.isEmpty() ? 0 : acked.lastKey() + 1;
+    }
+
+    /** As {@link #ackedEnd}, but at most the last stable offset. */
+    public long stableAckedEnd() {
+        long stable = transactions
+                .firstOpenBatches()
+                .mapToLong(StoredBatch::baseOffset)
+                .min()
+                .orElse(trueHighWatermark);
+        return transactions.isEmpty() ? ackedEnd() : Math.min(ackedEnd(), stable);
+    }
+
+    /** The transactions of the committed batches. */
+    public LogTransactions transactions() {
+        return transactions;
+    }
+
+    /** Whether every batch was recorded before it was deleted or compacted, and no permitted loss has reset this. */
+    public boolean isComplete() {
+        return complete;
+    }
+
+    /** Whether a leader has committed batches that are not recorded yet, because it was deposed or is corrupt. */
+    public boolean isBehind() {
+        return Math.max(highestHighWatermark, claimedHighWatermark) > trueHighWatermark;
+    }
+
+    /** Whether the offset holds a marker or a record of an aborted transaction. */
+    public boolean isHidden(long offset) {
+        return committedAt(offset)
+                .filter(batch -> batch.isMarker()
+                        || transactions
+                                .markerOf(batch.baseOffset())
+                                .filter(end -> !end.marker().commit())
+                                .isPresent())
+                .isPresent();
+    }
+
+    /** Whether the offset holds a record of a transaction that has no committed marker. */
+    public boolean isOpen(long offset) {
+        return committedAt(offset)
+                .filter(batch -> batch.isTransactional()
+                        && transactions.markerOf(batch.baseOffset()).isEmpty())
+                .isPresent();
     }
 
     /**
@@ -58,11 +112,14 @@ public final class PartitionHistory {
     }
 
     /**
-     * Whether compaction may have removed the record at this offset, because a later one with its key is committed.
-     * Always false for a topic that is not compacted.
+     * Whether compaction may have removed the record at this offset, because a later one with its key is committed or
+     * because it is hidden. Always false for a topic that is not compacted.
      */
     public boolean isSuperseded(long offset) {
         if (highestHighWatermark > trueHighWatermark && !lastOffsets.isEmpty()) {
+            return true;
+        }
+        if (keyed && (isHidden(offset) || (isBehind() && isOpen(offset)))) {
             return true;
         }
         return committedAt(offset)
@@ -82,7 +139,15 @@ public final class PartitionHistory {
                 next++; // deleted before the history recorded it
                 continue;
             }
-            if (was == null || was.leaderEpoch() != batch.leaderEpoch() || (was.isWhole() && batch.isWhole())) {
+            if (was == null
+                    || was.leaderEpoch() != batch.leaderEpoch()
+                    || (was.isWhole() && batch.isWhole() && !(keyed && was.differsByCleaning(batch)))) {
+                return false;
+            }
+            boolean keptAsCommitted = was.isTransactional()
+                    && !batch.isTransactional()
+                    && !batch.records().isEmpty();
+            if (keptAsCommitted && (isHidden(next) || (isOpen(next) && !isBehind()))) {
                 return false;
             }
             long end = Math.min(was.nextOffset(), batch.nextOffset());
@@ -154,19 +219,40 @@ public final class PartitionHistory {
             StoredBatch batch = batches.get(i);
             long from = Math.max(batch.baseOffset(), trueHighWatermark); // compaction may lower a base offset
             if (committed.putIfAbsent(from, batch) == null) {
-                remember(batch, lastOffsets);
+                complete &= batch.isWhole() && batch.baseOffset() == recordedEnd;
+                recordedEnd = batch.nextOffset();
+                add(batch);
             }
         }
         trueHighWatermark = Math.max(trueHighWatermark, Math.min(to, log.end()));
         highestHighWatermark = Math.max(highestHighWatermark, to);
     }
 
+    private void add(StoredBatch batch) {
+        keyed |= batch.records().stream().anyMatch(record -> record.key() != StoredRecord.NO_KEY);
+        List<StoredBatch> ended = transactions.add(batch);
+        if (batch.isMarker() && batch.marker().commit()) {
+            ended.forEach(each -> remember(each, lastOffsets));
+        } else if (!batch.isTransactional()) {
+            remember(batch, lastOffsets);
+        }
+    }
+
+    void markIncomplete() {
+        complete = false;
+    }
+
     void claim(StoredLog log, long to) {
+        claimedHighWatermark = Math.max(claimedHighWatermark, to);
         List<StoredBatch> batches = log.batches();
         for (int i = log.indexOf(trueHighWatermark);
                 i < batches.size() && batches.get(i).nextOffset() <= to;
                 i++) {
-            remember(batches.get(i), claimedOffsets);
+            StoredBatch batch = batches.get(i);
+            remember(batch, claimedOffsets);
+            if (batch.isMarker() && batch.marker().commit()) {
+                transactions.openOf(batch.producerId()).forEach(each -> remember(each, claimedOffsets));
+            }
         }
     }
 

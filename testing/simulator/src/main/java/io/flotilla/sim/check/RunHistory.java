@@ -23,6 +23,7 @@ public final class RunHistory implements RunObserver {
      */
     public void reset(ReplicaView leader, long highWatermark) {
         PartitionHistory history = new PartitionHistory();
+        history.markIncomplete();
         history.mayDelete(of(leader.partition()).logStart());
         history.commit(leader.stored(), highWatermark);
         partitions.put(leader.partition(), history);

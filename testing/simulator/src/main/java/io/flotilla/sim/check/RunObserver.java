@@ -18,6 +18,9 @@ public interface RunObserver {
      */
     default void served(PartitionId partition, int server, long offset, long value, long highWatermark) {}
 
+    /** A consumer received a batch without records for the offsets from {@code from} to before {@code to}. */
+    default void skipped(PartitionId partition, int server, long from, long to) {}
+
     /**
      * A consumer that had received everything below the position got OFFSET_OUT_OF_RANGE.
      *
@@ -25,7 +28,9 @@ public interface RunObserver {
      */
     default void outOfRange(PartitionId partition, int server, long position) {}
 
-    /** A consumer received the latest offset; {@code ackedEnd} is 1 + the last offset acked before its request. */
+    /**
+     * A consumer received the latest offset; {@code ackedEnd} is the end of the stable records acked before it asked.
+     */
     default void latestOffsetReturned(PartitionId partition, int server, long end, long ackedEnd) {}
 
     /** A leader received a request to delete the records below the offset. */

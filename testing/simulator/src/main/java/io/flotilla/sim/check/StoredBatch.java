@@ -2,6 +2,7 @@ package io.flotilla.sim.check;
 
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +51,20 @@ public final class StoredBatch {
         return view.sizeBytes();
     }
 
+    public boolean isMarker() {
+        return view.isControl();
+    }
+
+    /** Reads a batch for which {@link #isMarker} holds. */
+    public TransactionMarker marker() {
+        return TransactionMarker.of(view);
+    }
+
+    /** Whether it holds records whose outcome depends on a marker. */
+    public boolean isTransactional() {
+        return view.isTransactional() && !isMarker();
+    }
+
     /** -1 for a producer that is not idempotent. */
     public long producerId() {
         return view.producerId();
@@ -79,7 +94,10 @@ public final class StoredBatch {
             known = new ArrayList<>();
             RecordReader reader = RecordReader.of(view);
             while (reader.next()) {
-                known.add(new StoredRecord(reader.offset(), key(reader.key()), number(reader.value())));
+                known.add(
+                        isMarker()
+                                ? new StoredRecord(reader.offset(), StoredRecord.NO_KEY, NO_VALUE)
+                                : new StoredRecord(reader.offset(), key(reader.key()), number(reader.value())));
             }
             records = known;
         }
@@ -89,6 +107,15 @@ public final class StoredBatch {
     /** Whether compaction has removed none of its records. */
     public boolean isWhole() {
         return records().size() == nextOffset - baseOffset;
+    }
+
+    /**
+     * Whether the two have the same records, and the cleaner has cleared one's transactional bit or set its horizon.
+     */
+    public boolean differsByCleaning(StoredBatch other) {
+        return (isTransactional() != other.isTransactional() || view.deleteHorizonMs() != other.view.deleteHorizonMs())
+                && producerId() == other.producerId()
+                && records().equals(other.records());
     }
 
     /** The record at an offset within the batch; empty if compaction removed it. */
@@ -104,7 +131,10 @@ public final class StoredBatch {
     }
 
     private static int key(@Nullable ByteBuffer key) {
-        return key == null || key.remaining() != Integer.BYTES ? StoredRecord.NO_KEY : key.getInt(key.position());
+        if (key == null) {
+            return StoredRecord.NO_KEY;
+        }
+        return key.remaining() == Integer.BYTES ? key.getInt(key.position()) : key.hashCode() & Integer.MAX_VALUE;
     }
 
     private static long number(@Nullable ByteBuffer value) {
@@ -113,7 +143,7 @@ public final class StoredBatch {
 
     @Override
     public String toString() {
-        return "[" + baseOffset + ".." + (nextOffset - 1) + "] epoch " + leaderEpoch + " hash "
-                + Long.toHexString(hash);
+        return "[" + baseOffset + ".." + (nextOffset - 1) + "] epoch " + leaderEpoch + " hash " + Long.toHexString(hash)
+                + (isMarker() ? " " + marker() : isTransactional() ? " (transactional)" : "");
     }
 }

@@ -148,6 +148,9 @@ public final class SimulatedConsumer {
                             "node " + server + " did not convert " + batch + " of " + partition);
                 }
             }
+            if (batch.recordCount() == 0) {
+                context.checks().observer().skipped(partition, server, batch.baseOffset(), batch.nextOffset());
+            }
             RecordReader records = RecordReader.of(batch);
             while (records.next()) {
                 read++;
@@ -180,7 +183,7 @@ public final class SimulatedConsumer {
                             name,
                             queried,
                             history,
-                            history.map(PartitionHistory::ackedEnd).orElse(0L)));
+                            history.map(PartitionHistory::stableAckedEnd).orElse(0L)));
         });
         process.at((1 + random.nextLong(QUERY_INTERVAL_MS_MAX)) * World.MS, this::queryLatestOffset);
     }

@@ -14,18 +14,17 @@ import java.util.stream.IntStream;
  * members, but keeps serving other clients. Or its replication is delayed and it then loses power, so that the
  * followers hold acknowledged commits without knowing that they are committed.
  */
-final class LostCoordinator implements Fault {
-    @Override
-    public String kind() {
-        return "coordinator-lost";
-    }
+record LostCoordinator(String kind, String topic) implements Fault {
+    static final Fault OF_GROUPS = new LostCoordinator("coordinator-lost", InternalTopics.CONSUMER_OFFSETS);
+    static final Fault OF_TRANSACTIONS =
+            new LostCoordinator("transaction-coordinator-lost", InternalTopics.TRANSACTION_STATE);
 
     @Override
     public boolean inject(FaultContext context) {
         List<PartitionState> places = context.image()
                 .topics()
-                .named(InternalTopics.CONSUMER_OFFSETS)
-                .map(topic -> List.copyOf(topic.partitions()))
+                .named(topic)
+                .map(found -> List.copyOf(found.partitions()))
                 .orElse(List.of());
         if (places.isEmpty()) {
             return false;

@@ -54,7 +54,7 @@ public final class Swarm {
             new Independent(new CorruptTail(), "spoiled tails", 4, 25_000),
             new Independent(new LostFeed(), "lost feeds", 4, 12_000),
             new Independent(new LateRequests(), "late requests", 3, 15_000),
-            new Independent(new LostCoordinator(), "lost coordinators", 3, 20_000),
+            new Independent(LostCoordinator.OF_GROUPS, "lost coordinators", 3, 20_000),
             new Independent(new LateResponse(), "late answers", 3, 10_000),
             new Independent(new MovedReplicas(), "moved replicas", 3, 12_000),
             new Independent(new ElectedPreferred(), "preferred leaders", 3, 8_000),
@@ -66,26 +66,41 @@ public final class Swarm {
             new Independent(new ChangedUser(), "users", 8, 8_000),
             new Independent(new WrongClock(), "wrong clocks", 4, 30_000));
 
+    /** Only in runs with transactions. */
+    private static final List<Independent> TRANSACTIONAL = List.of(
+            new Independent(LostCoordinator.OF_TRANSACTIONS, "lost transaction coordinators", 3, 40_000),
+            new Independent(LostTail.COORDINATOR_RECORD, "lost transaction records", 2, 20_000),
+            new Independent(LostTail.MARKER, "lost markers", 2, 20_000),
+            new Independent(new LateTransactionCalls(), "late transaction calls", 1, 10_000));
+
     private final FaultContext context;
     private final Random random;
 
     private final List<Fault> chosen = new ArrayList<>();
     private final long pauseMsMax;
+    private final boolean withTransactions;
     private boolean paused;
     private boolean ended;
 
-    public Swarm(FaultContext context) {
+    /**
+     * @param withTransactions adds their faults, and thins out the others: a transaction needs many partitions at once
+     */
+    public Swarm(FaultContext context, boolean withTransactions) {
+        this.withTransactions = withTransactions;
         this.context = context;
         this.random = context.env().world().random("swarm");
         while (chosen.size() < KINDS_MIN) {
             chosen.clear();
             ALL.stream().filter(fault -> random.nextBoolean()).forEach(chosen::add);
         }
-        this.pauseMsMax = 500L << random.nextInt(5);
+        this.pauseMsMax = (withTransactions ? 2_000L : 500L) << random.nextInt(5);
     }
 
     public static List<String> kinds() {
-        return Stream.concat(ALL.stream(), INDEPENDENT.stream().map(Independent::fault))
+        return Stream.concat(
+                        ALL.stream(),
+                        Stream.concat(INDEPENDENT.stream(), TRANSACTIONAL.stream())
+                                .map(Independent::fault))
                 .map(Fault::kind)
                 .toList();
     }
@@ -93,9 +108,16 @@ public final class Swarm {
     /** Starts injecting faults, until {@link #end}. */
     public void begin() {
         context.env().world().at(0, this::inject);
-        for (Independent independent : INDEPENDENT) {
+        begin(INDEPENDENT, withTransactions ? 2 : 1);
+        if (withTransactions) {
+            begin(TRANSACTIONAL, 1);
+        }
+    }
+
+    private void begin(List<Independent> faults, int rarity) {
+        for (Independent independent : faults) {
             Random own = context.env().world().random(independent.stream());
-            if (own.nextInt(independent.runsOneIn()) == 0) {
+            if (own.nextInt(rarity * independent.runsOneIn()) == 0) {
                 injectIndependently(independent, own);
             }
         }

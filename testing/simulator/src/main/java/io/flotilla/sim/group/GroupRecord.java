@@ -42,7 +42,10 @@ sealed interface GroupRecord {
     record Offset(String group, PartitionId partition, boolean removed, long offset, String author, boolean late)
             implements GroupRecord {}
 
-    /** Decodes a record; empty for target assignments and classic group metadata, which the checks do not use. */
+    /**
+     * Decodes a record; empty for target assignments, classic group metadata and pending offsets, which the checks do
+     * not use.
+     */
     static Optional<GroupRecord> of(RecordReader record) {
         byte[] key = record.keyBytes();
         byte[] value = record.valueBytes();
@@ -86,7 +89,7 @@ sealed interface GroupRecord {
                         value.getOffset().getOffset(),
                         author(value.getOffset().getMetadata()),
                         value.getOffset().getMetadata().endsWith(LATE)));
-            case TARGET, CLASSIC, KIND_NOT_SET -> Optional.empty();
+            case TARGET, CLASSIC, PENDING, KIND_NOT_SET -> Optional.empty();
         };
     }
 

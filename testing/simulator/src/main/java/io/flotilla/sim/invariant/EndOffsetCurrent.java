@@ -4,7 +4,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.RunObserver;
 
-/** A query for the latest offset covers every record that was acknowledged before the query was sent. */
+/** A query for the latest offset covers every record that was acknowledged and stable before the query was sent. */
 public final class EndOffsetCurrent implements Predicate, RunObserver {
     private final ClusterView cluster;
 

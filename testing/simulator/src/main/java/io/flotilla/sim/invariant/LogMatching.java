@@ -98,8 +98,8 @@ public final class LogMatching implements Predicate {
     private static boolean agreeWhereBothHold(StoredBatch left, StoredBatch right) {
         long from = Math.max(left.baseOffset(), right.baseOffset());
         long to = Math.min(left.nextOffset(), right.nextOffset());
-        boolean agree =
-                !(left.isWhole() && right.isWhole()) && (from >= to || left.leaderEpoch() == right.leaderEpoch());
+        boolean agree = (!left.isWhole() || !right.isWhole() || left.differsByCleaning(right))
+                && (from >= to || left.leaderEpoch() == right.leaderEpoch());
         for (long offset = from; offset < to && agree; offset++) {
             var one = left.recordAt(offset);
             var other = right.recordAt(offset);

@@ -3,6 +3,7 @@ package io.flotilla.sim.invariant;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.producer.SequenceCheckResult;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.SparseSequence;
 import io.flotilla.sim.check.ClusterView;
@@ -24,7 +25,7 @@ public final class ProducerState implements Predicate {
 
     private final Map<ReplicaId, Walk> walks = new TreeMap<>();
 
-    /** The ids of Java producers, whose sequences have no gaps. Only record values tell them from the gateway's. */
+    /** The producers whose sequences have no gaps. Only record values tell Java producers from the gateway's. */
     private final Set<Long> javaProducers = new TreeSet<>();
 
     @Override
@@ -82,6 +83,8 @@ public final class ProducerState implements Predicate {
 
         /** Whether compaction has removed records from an earlier batch. */
         private boolean cleaned;
+        /** The highest epoch in each producer's markers. */
+        private final Map<Long, Integer> markerEpochs = new TreeMap<>();
 
         Walk(ReplicaId replica) {
             this.replica = replica;
@@ -91,6 +94,7 @@ public final class ProducerState implements Predicate {
         void reset() {
             cleaned = false;
             latest.clear();
+            markerEpochs.clear();
         }
 
         @Override
@@ -100,20 +104,28 @@ public final class ProducerState implements Predicate {
                 return;
             }
             Deque<StoredBatch> before = latest.computeIfAbsent(batch.producerId(), id -> new ArrayDeque<>());
+            if (batch.isMarker()) {
+                markerEpochs.merge(batch.producerId(), batch.producerEpoch(), Math::max);
+                before.removeIf(earlier -> earlier.producerEpoch() < batch.producerEpoch());
+                return;
+            }
             StoredBatch last = before.peekLast();
             boolean sameEpoch = last != null && last.producerEpoch() == batch.producerEpoch();
             int expected = sameEpoch ? (last.lastSequence() + 1) & Integer.MAX_VALUE : 0;
             boolean begins = last == null && (isTrimmed() || cleaned);
             boolean skipsCompacted =
                     cleaned && (!sameEpoch || batch.baseSequence() > expected); // old empty batches are removed
-            if (batch.records().stream().anyMatch(record -> record.value() < PublishedOnce.FIRST_VALUE)) {
+            if (TransactionalProducerIds.contains(batch.producerId())
+                    || batch.records().stream().anyMatch(record -> record.value() < PublishedOnce.FIRST_VALUE)) {
                 javaProducers.add(batch.producerId());
             }
             boolean continues = javaProducers.contains(batch.producerId())
                     ? batch.baseSequence() == expected || begins || skipsCompacted
                     : last == null || SparseSequence.of(batch.view()) > SparseSequence.of(last.view());
             check(
-                    continues && (last == null || last.producerEpoch() <= batch.producerEpoch()),
+                    continues
+                            && markerEpochs.getOrDefault(batch.producerId(), 0) <= batch.producerEpoch()
+                            && (last == null || last.producerEpoch() <= batch.producerEpoch()),
                     "broker %d holds %s of %s, producer %d epoch %d sequence %d, and %d was expected after %s",
                     replica.node(),
                     batch,

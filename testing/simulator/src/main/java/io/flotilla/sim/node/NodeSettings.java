@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * @param segmentBytes small, so that logs have many segments
  * @param scrub whether logs are scrubbed; otherwise only a read detects corruption
  * @param freeBytesMin with less free space, a directory rejects new records; 0 disables the check
- * @param groupPartitions of the offsets topic; 0 in a run without groups
+ * @param groupPartitions of each internal topic; 0 in a run without groups or transactions
  * @param cleans whether the log cleaner runs
  */
 public record NodeSettings(
@@ -74,6 +74,9 @@ public record NodeSettings(
                 Map.entry("num.partition.loops", String.valueOf(loops)),
                 Map.entry("offsets.topic.num.partitions", String.valueOf(Math.max(1, groupPartitions))),
                 Map.entry("offsets.topic.replication.factor", "3"),
+                Map.entry("transaction.state.log.num.partitions", String.valueOf(Math.max(1, groupPartitions))),
+                Map.entry("transaction.state.log.replication.factor", "3"),
+                Map.entry("transaction.coordinator.max.bytes", unlimited),
                 Map.entry("group.coordinator.members.max.bytes", unlimited),
                 Map.entry("group.coordinator.offsets.max.bytes", unlimited));
         try {

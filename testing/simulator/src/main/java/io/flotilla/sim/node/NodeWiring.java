@@ -164,6 +164,7 @@ public final class NodeWiring {
         }
         loops.add(new LoopDriver(process, made.transactionLoop(), () -> {}));
         List<ServerServiceDefinition> internal = new ArrayList<>(made.internalServices());
+        internal.replaceAll(service -> env.network().wire().lateCalls().intercept(process, service));
         if (env.settings().voters().contains(node.id())) {
             ControllerWiring voter = new ControllerWiring(env, process, random);
             controller = voter;
@@ -171,12 +172,16 @@ public final class NodeWiring {
             voter.start();
         }
         env.network().wire().listen(Node.internalEndpoint(node.id()), process, internal);
-        List<ServerServiceDefinition> client = new ArrayList<>(streamMemory.intercept(made.clientServices()));
-        client.add(env.network().wire().apiCalls().serve(made.groupApi()));
-        client.add(KafkaProduceService.definition(made.clientPath()));
-        env.network().wire().listen(Node.clientEndpoint(node.id()), process, client);
+        listenForClients(made);
         scheduleMaintenance(made, context.clock());
         made.start();
+    }
+
+    private void listenForClients(Broker made) {
+        List<ServerServiceDefinition> client = new ArrayList<>(streamMemory.intercept(made.clientServices()));
+        client.add(env.network().wire().apiCalls().serve(made));
+        client.add(KafkaProduceService.definition(made.clientPath()));
+        env.network().wire().listen(Node.clientEndpoint(node.id()), process, client);
     }
 
     private void scheduleMaintenance(Broker made, Clock clock) {

@@ -5,6 +5,7 @@ import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.server.Broker;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import io.grpc.CallOptions;
@@ -29,8 +30,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Lets simulated Kafka clients call a broker's {@link GroupApi} over the simulated network, without Kafka's wire
- * format. Requests and responses stay in a shared list, and only their indexes are sent. One instance per run.
+ * Lets simulated Kafka clients call a broker's request layer over the simulated network, without Kafka's wire format.
+ * Requests and responses stay in a shared list, and only their indexes are sent. One instance per run.
  */
 public final class ApiCalls {
     private static final String SERVICE = "flotilla.sim.ApiCalls";
@@ -44,6 +45,16 @@ public final class ApiCalls {
     /** A call of the group API, which runs on the broker. */
     public interface Request<R> {
         CompletionStage<R> run(GroupApi api);
+    }
+
+    /** A call of any other API of the broker. */
+    public interface BrokerRequest<R> {
+        CompletionStage<R> run(Broker broker);
+    }
+
+    /** Its requests are a {@link Request} or a {@link BrokerRequest}. */
+    public MethodDescriptor<Object, Object> method() {
+        return method;
     }
 
     private final class ByKey implements Marshaller<Object> {
@@ -65,13 +76,19 @@ public final class ApiCalls {
         }
     }
 
-    public ServerServiceDefinition serve(GroupApi api) {
+    public ServerServiceDefinition serve(Broker broker) {
         return ServerServiceDefinition.builder(SERVICE)
                 .addMethod(
                         method,
                         ServerCalls.asyncUnaryCall((request, observer) -> ServiceBuilder.respond(
-                                observer, () -> ((Request<?>) request).run(api).<Object>thenApply(result -> result))))
+                                observer, () -> run(request, broker).<Object>thenApply(result -> result))))
                 .build();
+    }
+
+    private static CompletionStage<?> run(Object request, Broker broker) {
+        return request instanceof Request<?> ofGroups
+                ? ofGroups.run(broker.groupApi())
+                : ((BrokerRequest<?>) request).run(broker);
     }
 
     /** A client that uses one broker until a retriable error, such as NOT_COORDINATOR, and then picks one at random. */

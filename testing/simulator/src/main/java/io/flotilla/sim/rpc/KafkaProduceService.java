@@ -36,8 +36,12 @@ import java.nio.ByteBuffer;
 public final class KafkaProduceService {
     private static final String SERVICE = "flotilla.sim.KafkaProduce";
     private static final int UNCOMPRESSED_BYTES_MAX = 16 << 10;
-    private static final MethodDescriptor<ProduceRequest, ProduceResponse> METHOD =
+    public static final MethodDescriptor<ProduceRequest, ProduceResponse> METHOD =
             redirect(LogServiceGrpc.getProduceMethod());
+
+    /** For clients before KIP-890, which add each partition to their transaction themselves. */
+    public static final MethodDescriptor<ProduceRequest, ProduceResponse> VERIFY_ONLY =
+            METHOD.toBuilder().setFullMethodName(SERVICE + "/ProduceVerifyOnly").build();
 
     /** Sends a client's produce streams to this service. */
     public static final ClientInterceptor REDIRECT = new ClientInterceptor() {
@@ -56,12 +60,14 @@ public final class KafkaProduceService {
     }
 
     public static ServerServiceDefinition definition(DataPath path) {
-        return new ServiceBuilder(new ServiceDescriptor(SERVICE, METHOD), path.listener(), path.clock())
-                .stream(METHOD, (call, caller) -> open(call, caller, path)).build();
+        return new ServiceBuilder(new ServiceDescriptor(SERVICE, METHOD, VERIFY_ONLY), path.listener(), path.clock())
+                .stream(METHOD, (call, caller) -> open(call, caller, path, false)).stream(
+                                VERIFY_ONLY, (call, caller) -> open(call, caller, path, true))
+                        .build();
     }
 
     private static ServerCall.Listener<ProduceRequest> open(
-            ServerCall<ProduceRequest, ProduceResponse> call, CallContext caller, DataPath path) {
+            ServerCall<ProduceRequest, ProduceResponse> call, CallContext caller, DataPath path, boolean verifyOnly) {
         var api = new ProduceApi(path);
         call.sendHeaders(new Metadata());
         call.request(Integer.MAX_VALUE);
@@ -75,7 +81,7 @@ public final class KafkaProduceService {
                             request,
                             KafkaBatch.wrap(batch, valid.uncompressedSize()),
                             new AppendRequest.KafkaOrigin(batch.remaining(), valid, () -> false),
-                            false,
+                            verifyOnly,
                             caller,
                             path.clock().nanos(),
                             new Responder(call, request.getCorrelationId()));

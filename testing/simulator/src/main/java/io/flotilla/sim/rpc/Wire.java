@@ -1,6 +1,7 @@
 package io.flotilla.sim.rpc;
 
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.sim.net.Links;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** All listeners and connections of a simulated network. Confined to the simulation's thread. */
 public final class Wire {
     private final ApiCalls apiCalls = new ApiCalls();
+    private final LateCalls lateCalls = new LateCalls();
     private static final String HOST = "node";
 
     private final World world;
@@ -88,8 +90,17 @@ public final class Wire {
      * @return releases the responses; further calls do nothing
      */
     public Runnable holdResponses(int client, int server) {
-        List<WireConnection> held =
-                matching(open -> open.client().node() == client && open.server().node() == server);
+        return hold(
+                matching(open -> open.client().node() == client && open.server().node() == server));
+    }
+
+    /** As {@link #holdResponses}, for the connections on which followers fetch from the server. */
+    public Runnable holdReplication(int server) {
+        return hold(
+                matching(open -> open.server().node() == server && open.carries(ReplicationServiceGrpc.SERVICE_NAME)));
+    }
+
+    private static Runnable hold(List<WireConnection> held) {
         held.forEach(WireConnection::holdResponses);
         return () -> {
             held.forEach(WireConnection::releaseResponses);
@@ -116,6 +127,10 @@ public final class Wire {
 
     void closed(WireConnection connection) {
         connections.remove(connection);
+    }
+
+    public LateCalls lateCalls() {
+        return lateCalls;
     }
 
     public ApiCalls apiCalls() {

@@ -131,6 +131,11 @@ final class WireConnection {
         return (from == one && to == other) || (from == other && to == one);
     }
 
+    boolean carries(String service) {
+        return serverEnds.stream()
+                .anyMatch(end -> service.equals(end.getMethodDescriptor().getServiceName()));
+    }
+
     boolean isDeadAt(int host) {
         return (client.node() == host && !client.isAlive()) || (server.node() == host && !server.isAlive());
     }

@@ -7,6 +7,7 @@ import io.flotilla.sim.client.SimulatedConsumer;
 import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
+import io.flotilla.sim.transaction.Transactions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -14,7 +15,7 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The clients of a run: producers, a consumer, optional groups and gateway clients, and a final consumer. */
+/** The clients of a run: producers, a consumer, a final consumer, and those of its {@link Workload}. */
 final class Clients {
     private static final int WRITERS_MAX = 3;
     private static final int HOST = 100;
@@ -24,14 +25,21 @@ final class Clients {
     private final List<SimulatedConsumer> readers = new ArrayList<>();
     private final Optional<Groups> groups;
     private final Optional<GatewayClients> gateway;
+    private final Optional<Transactions> transactions;
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
-    Clients(ClientContext context, Random random, Optional<Groups> groups, Optional<GatewayClients> gateway) {
+    Clients(
+            ClientContext context,
+            Random random,
+            Optional<Groups> groups,
+            Optional<GatewayClients> gateway,
+            Optional<Transactions> transactions) {
+        this.transactions = transactions;
         this.gateway = gateway;
         this.groups = groups;
         this.context = context;
-        int count = gateway.isPresent() ? 1 : 1 + random.nextInt(WRITERS_MAX);
+        int count = gateway.isPresent() || transactions.isPresent() ? 1 : 1 + random.nextInt(WRITERS_MAX);
         for (int i = 0; i < count; i++) {
             writers.add(new SimulatedProducer(context, nextHost()));
         }
@@ -51,7 +59,8 @@ final class Clients {
         return Stream.of(
                         IntStream.range(HOST, HOST + hosts),
                         groups.map(Groups::hosts).stream().flatMapToInt(IntStream::of),
-                        gateway.stream().flatMapToInt(GatewayClients::hosts))
+                        gateway.stream().flatMapToInt(GatewayClients::hosts),
+                        transactions.stream().flatMapToInt(Transactions::hosts))
                 .flatMapToInt(some -> some)
                 .toArray();
     }
@@ -62,6 +71,10 @@ final class Clients {
 
     Optional<GatewayClients> gateway() {
         return gateway;
+    }
+
+    Optional<Transactions> transactions() {
+        return transactions;
     }
 
     /** The partitions that the clients use. */

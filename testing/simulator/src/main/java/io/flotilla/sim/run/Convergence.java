@@ -12,6 +12,7 @@ import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.invariant.Liveness;
 import io.flotilla.sim.node.NodeWiring;
+import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +34,10 @@ final class Convergence {
     private static final long FINAL_RECORDS_NANOS_MAX = 90 * World.SECOND;
     private static final long RESPONSE_NANOS_MAX = 90 * World.SECOND;
     private static final long GROUP_NANOS_MAX = 60 * World.SECOND;
+    private static final long TRANSACTION_NANOS_MAX = 60 * World.SECOND;
+    /** Longer than the delay of any request. */
+    private static final long QUIET_NANOS = 10 * World.SECOND;
+
     private static final long READING_NANOS_MAX = 60 * World.SECOND;
     private static final long RELEASE_NANOS_MAX = 60 * World.SECOND;
 
@@ -42,6 +47,7 @@ final class Convergence {
     private final List<Integer> core;
     private final Liveness liveness;
     private final long healedNanos;
+    private boolean transactionsMayHang;
 
     /**
      * Call this when the faults are healed: some timeouts count from construction.
@@ -69,9 +75,34 @@ final class Convergence {
         if (cluster.env().world().random("stragglers").nextInt(3) == 0) {
             Straggler.drawn(cluster, cluster.env().world().random("straggler")).ifPresent(this::await);
         }
+        clients.transactions().ifPresent(this::await);
         clients.writeFinalRecords(names(liveness.expected(cluster)));
         await("Acknowledged", FINAL_RECORDS_NANOS_MAX, clients::unacknowledged);
         await("Liveness", RESPONSE_NANOS_MAX, () -> clients.inFlight().or(() -> liveness.missing(cluster)));
+    }
+
+    /**
+     * Every transactional producer must commit again. They are then killed, and the transactions that they leave behind
+     * must end. Neither is required while a partition may stay offline, because its markers cannot be written.
+     */
+    private void await(Transactions transactions) {
+        if (liveness.expected(cluster).equals(cluster.partitions())) {
+            transactions.expectCommits();
+            await("TransactionsEnd", TRANSACTION_NANOS_MAX, transactions::uncommitted);
+            transactions.kill();
+            await("TransactionsEnd", TRANSACTION_NANOS_MAX, transactions::unfinished);
+            transactions.onAllEnded();
+        } else {
+            transactions.kill();
+            passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
+            transactionsMayHang = true;
+        }
+    }
+
+    private boolean hasOpenTransaction(PartitionId partition) {
+        return cluster.replicas(partition).stream()
+                .flatMap(replica -> replica.log().stream())
+                .anyMatch(log -> !log.producers().openTransactions().isEmpty());
     }
 
     private void await(Straggler straggler) {
@@ -85,6 +116,7 @@ final class Convergence {
         boolean scrub = cluster.env().settings().scrub();
         List<PartitionId> expected = liveness.expected(cluster).stream()
                 .filter(partition -> scrub || !cluster.budget().mayServeCorruption(partition))
+                .filter(partition -> !transactionsMayHang || !hasOpenTransaction(partition))
                 .toList();
         readAll(names(expected));
         clients.groups()

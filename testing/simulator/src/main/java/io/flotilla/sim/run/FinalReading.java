@@ -14,7 +14,7 @@ import java.util.stream.LongStream;
 
 /**
  * Checks the final read from the start of each log: a new consumer receives every record in order, except those that
- * were deleted or compacted.
+ * were deleted, compacted or aborted.
  */
 final class FinalReading implements RunObserver {
     private final RunObserver observer;
@@ -36,17 +36,32 @@ final class FinalReading implements RunObserver {
         observer.served(partition, server, offset, value, highWatermark);
         Long due = next.get(partition);
         if (due != null) {
-            PartitionHistory history = histories.of(partition);
-            boolean again = offset <= history.logStart(); // after an error, the consumer restarts from the log start
-            long from = offset < due ? history.logStart() : Math.max(due, history.logStart());
-            if (offset != due && !again && !LongStream.range(from, offset).allMatch(history::isSuperseded)) {
-                throw new Violation(
-                        "FinalReading",
-                        "a new consumer of " + partition + " received offset " + offset + ", expected " + due
-                                + "; offsets below " + history.logStart() + " may be deleted");
-            }
+            verifyNext(partition, due, offset);
             values.computeIfAbsent(partition, read -> new TreeMap<>()).put(offset, value);
             next.put(partition, offset + 1);
+        }
+    }
+
+    /** A log with transactions may end in hidden batches. {@code ReadCommitted} checks what a consumer skips. */
+    @Override
+    public void skipped(PartitionId partition, int server, long from, long to) {
+        observer.skipped(partition, server, from, to);
+        Long due = next.get(partition);
+        if (due != null && !histories.of(partition).transactions().isEmpty()) {
+            verifyNext(partition, due, Math.max(from, due));
+            next.put(partition, to);
+        }
+    }
+
+    private void verifyNext(PartitionId partition, long due, long offset) {
+        PartitionHistory history = histories.of(partition);
+        boolean again = offset <= history.logStart(); // after an error, the consumer restarts from the log start
+        long from = offset < due ? history.logStart() : Math.max(due, history.logStart());
+        if (offset != due && !again && !LongStream.range(from, offset).allMatch(history::isSuperseded)) {
+            throw new Violation(
+                    "FinalReading",
+                    "a new consumer of " + partition + " received offset " + offset + ", expected " + due
+                            + "; offsets below " + history.logStart() + " may be deleted");
         }
     }
 
@@ -78,7 +93,8 @@ final class FinalReading implements RunObserver {
         for (AckedRecord record : history.ackedInOrder()) {
             Long read = all.get(record.offset());
             boolean kept = record.offset() >= history.logStart() && record.atNanos() >= sinceNanos;
-            boolean superseded = read == null && history.isSuperseded(record.offset());
+            boolean superseded =
+                    read == null && (history.isSuperseded(record.offset()) || history.isHidden(record.offset()));
             if (kept && !superseded && (read == null || read != record.value())) {
                 throw new Violation(
                         "FinalReading",

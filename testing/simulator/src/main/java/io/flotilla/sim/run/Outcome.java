@@ -1,6 +1,7 @@
 package io.flotilla.sim.run;
 
 import io.flotilla.sim.check.Violation;
+import io.flotilla.sim.transaction.Transactions;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -29,6 +30,7 @@ public record Outcome(
     private static final long CHANGES_MIN = 500;
     private static final long ACKED_MIN = 300;
     private static final long LEADER_CHANGES_MIN = 2;
+    private static final long TRANSACTIONS_MIN = 20;
     private static final int FAULT_KINDS_MIN = 3;
 
     public Outcome {
@@ -62,6 +64,7 @@ public record Outcome(
                 && counts.getOrDefault(ACKED_UNDER_FAULTS, 0L) >= ACKED_MIN
                 && counts.getOrDefault(PROMISED, 0L) > 0
                 && counts.getOrDefault(LEADER_CHANGES_UNDER_FAULTS, 0L) >= LEADER_CHANGES_MIN
+                && counts.getOrDefault(Transactions.COMMITTED, TRANSACTIONS_MIN) >= TRANSACTIONS_MIN
                 && faults.size() >= FAULT_KINDS_MIN;
     }
 }

@@ -33,6 +33,11 @@ final class RunObservers implements RunObserver {
     }
 
     @Override
+    public void skipped(PartitionId partition, int server, long from, long to) {
+        broadcast(observer -> observer.skipped(partition, server, from, to));
+    }
+
+    @Override
     public void outOfRange(PartitionId partition, int server, long position) {
         broadcast(observer -> observer.outOfRange(partition, server, position));
     }

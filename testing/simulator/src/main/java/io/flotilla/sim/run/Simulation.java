@@ -23,6 +23,8 @@ import io.flotilla.sim.invariant.PublishedOnce;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
+import io.flotilla.sim.transaction.TransactionChecker;
+import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.world.Trace;
 import io.flotilla.sim.world.World;
 import java.util.ArrayDeque;
@@ -46,9 +48,6 @@ public final class Simulation {
 
     private static final long CALM_NANOS = 6 * World.SECOND;
     private static final int WHOLE_LOG_EVENTS = 100;
-    /** One in this many runs without groups has a compacted topic. */
-    private static final int COMPACTED_ONE_IN = 3;
-
     /** The minimum free space in some runs. The disk-full fault leaves less, so such nodes reject writes early. */
     private static final long RESERVE_BYTES = 4_000;
 
@@ -71,6 +70,7 @@ public final class Simulation {
 
     private final long seed;
     private final World world;
+    private final Workload workload;
     private final Cluster cluster;
     private final List<Predicate> predicates;
     private final Clients clients;
@@ -97,27 +97,22 @@ public final class Simulation {
         NodeSettings drawn = NodeSettings.drawn(random);
         NodeSettings scrubbed = world.random("scrub").nextBoolean() ? drawn : drawn.withoutScrub();
         NodeSettings settings = world.random("reserve").nextBoolean() ? scrubbed : scrubbed.withReserve(RESERVE_BYTES);
-        Random groups = world.random("grouped");
-        boolean grouped = groups.nextBoolean();
-        boolean compacted = !grouped && world.random("compacted").nextInt(COMPACTED_ONE_IN) == 0;
-        boolean stale = !grouped && !compacted && StaleCoordinator.isEnabled(world);
-        boolean coordinated = grouped || stale;
-        this.cluster = new Cluster(
-                world,
-                coordinated
-                        ? settings.withGroups(1 + groups.nextInt(2))
-                        : compacted ? settings.withCleaning() : settings);
+        this.workload = Workload.of(world);
+        this.cluster = new Cluster(world, workload.applyTo(settings));
         this.operator = new Operator(world, cluster.machines(), cluster::image);
         StableTopics stableTopics = new StableTopics(cluster, operator);
-        this.groupChecker =
-                coordinated ? Optional.of(new GroupChecker(cluster, stableTopics, world.trace())) : Optional.empty();
+        this.groupChecker = workload.grouped() || workload.stale()
+                ? Optional.of(new GroupChecker(cluster, stableTopics, world.trace()))
+                : Optional.empty();
         this.predicates = new ArrayList<>(Predicates.all(cluster));
         this.counts = new Counts(cluster.budget());
+        Optional<TransactionChecker> transactionChecker =
+                workload.transactional() ? Optional.of(new TransactionChecker(cluster)) : Optional.empty();
+        transactionChecker.ifPresent(each -> predicates.addAll(each.predicates()));
         listen();
-        List<TopicPlan> drawnPlans = TopicPlan.drawn(random, settings.nodes().size());
-        List<TopicPlan> plans = compacted ? TopicPlan.withACompacted(drawnPlans) : drawnPlans;
+        List<TopicPlan> plans = workload.topics(random, settings.nodes().size());
         plans.forEach(operator::want);
-        this.topics = plans.size() + (coordinated ? 1 : 0);
+        this.topics = plans.size() + workload.internalTopics();
         List<PartitionName> names =
                 plans.stream().flatMap(plan -> plan.names().stream()).toList();
         List<Endpoint> bootstrap =
@@ -129,8 +124,7 @@ public final class Simulation {
                 names,
                 new ClientContext.Checks(cluster.observers(), cluster.histories()));
         Optional<GatewayClients> gateway = Optional.empty();
-        boolean withStubs = GatewayClients.areEnabled(world);
-        if (withStubs) {
+        if (workload.stubs()) {
             PublishedOnce published = new PublishedOnce();
             predicates.add(published);
             gateway = Optional.of(new GatewayClients(context, stableTopics, published));
@@ -138,16 +132,19 @@ public final class Simulation {
         this.clients = new Clients(
                 context,
                 random,
-                groupChecker.filter(each -> grouped).map(each -> new Groups(context, each, withStubs)),
-                gateway);
+                groupChecker
+                        .filter(each -> workload.grouped())
+                        .map(each -> new Groups(context, each, workload.stubs())),
+                gateway,
+                transactionChecker.map(each -> new Transactions(context, each)));
         this.staleCoordinator = groupChecker
-                .filter(each -> stale)
+                .filter(each -> workload.stale())
                 .map(each -> new StaleCoordinator(
                         context, each, cluster, cluster.env().network().links(), this::passUntil));
         this.degradedNode = new DegradedNode(cluster, context, this::passUntil);
         this.faultContext =
                 new FaultContext(cluster.env(), cluster.machines(), operator, cluster.budget(), clients.machines());
-        this.swarm = new Swarm(faultContext);
+        this.swarm = new Swarm(faultContext, workload.transactional());
     }
 
     /**
@@ -216,6 +213,7 @@ public final class Simulation {
         });
         clients.groups().ifPresent(groups -> counts.set("groups: classic generations", groups.classicGenerations()));
         clients.gateway().ifPresent(stubs -> stubs.count(counts::set));
+        clients.transactions().ifPresent(transactions -> transactions.count(counts::set));
         counts.set("partitions given up", cluster.budget().suspensions());
         return new Outcome(
                 seed,
@@ -274,6 +272,7 @@ public final class Simulation {
         wholeLogs();
         swarm.end();
         clients.groups().ifPresent(Groups::heal);
+        clients.transactions().ifPresent(Transactions::heal);
         List<Integer> core = new HealedNodes(cluster, topics, operator.isRecreating()).drawn(world.random("core"));
         repair(core);
         return core;

@@ -13,8 +13,9 @@ import java.util.function.UnaryOperator;
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
  * @param predicate the invariant that should catch it
+ * @param needsTransactions set by the optional header {@code workload: transactions}; skips the seeds without any
  */
-record Mutant(String name, String bug, String rule, String predicate, List<Edit> edits) {
+record Mutant(String name, String bug, String rule, String predicate, boolean needsTransactions, List<Edit> edits) {
     Mutant {
         if (edits.isEmpty()) {
             throw new IllegalArgumentException("mutant " + name + " changes nothing");
@@ -44,7 +45,12 @@ record Mutant(String name, String bug, String rule, String predicate, List<Edit>
             next = end;
         }
         return new Mutant(
-                name, value(head, name, "bug"), value(head, name, "rule"), value(head, name, "predicate"), edits);
+                name,
+                value(head, name, "bug"),
+                value(head, name, "rule"),
+                value(head, name, "predicate"),
+                "transactions".equals(head.get("workload")),
+                edits);
     }
 
     private static String value(Map<String, String> head, String name, String key) {

@@ -1,5 +1,6 @@
 package io.flotilla.sim.cli.mutant;
 
+import io.flotilla.sim.run.Workload;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -12,7 +13,7 @@ final class MutantTrial {
 
     private final Mutant mutant;
     private final Map<String, byte[]> changed;
-    private final long first;
+    private long next;
     private long seeds;
     private String predicate = "";
 
@@ -23,7 +24,7 @@ final class MutantTrial {
     MutantTrial(Mutant mutant, Map<String, byte[]> changed, long first) {
         this.mutant = mutant;
         this.changed = changed;
-        this.first = first;
+        this.next = first;
     }
 
     /** Runs seeds until one catches the mutant, {@code seedsMax} have run in total, or time runs out. */
@@ -33,7 +34,10 @@ final class MutantTrial {
         }
         LongFunction<List<String>> seedRun = seedRun(new MutantLoader(changed));
         while (seeds < seedsMax && !isCaught() && timeLeft.getAsBoolean()) {
-            long seed = first + seeds;
+            long seed = next++;
+            if (mutant.needsTransactions() && !Workload.hasTransactions(seed)) {
+                continue;
+            }
             List<String> failure = seedRun.apply(seed);
             seeds++;
             boolean caught = !failure.isEmpty() && UNCHANGED.apply(seed).isEmpty();

@@ -3,6 +3,7 @@ package io.flotilla.sim.cli.seeds;
 import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.LongPredicate;
 
 /**
  * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous or the
@@ -14,8 +15,9 @@ final class Seeds {
 
     private final List<Long> known;
     private final Iterator<Long> knownLeft;
-    private final long first;
+    private final LongPredicate selected;
     private final long wanted;
+    private long next;
     private long drawn;
     private long nonVacuous;
 
@@ -25,9 +27,15 @@ final class Seeds {
      * @param wanted the required number of non-vacuous seeds
      */
     Seeds(List<Long> known, long first, long wanted) {
+        this(known, first, wanted, seed -> true);
+    }
+
+    /** @param selected the consecutive seeds that fail this test are skipped */
+    Seeds(List<Long> known, long first, long wanted, LongPredicate selected) {
         this.known = List.copyOf(known);
         this.knownLeft = this.known.iterator();
-        this.first = first;
+        this.next = first;
+        this.selected = selected;
         this.wanted = wanted;
     }
 
@@ -37,7 +45,11 @@ final class Seeds {
             return OptionalLong.of(knownLeft.next());
         }
         while (drawn < wanted || (nonVacuous < wanted && drawn < TIMES_MAX * wanted)) {
-            long seed = first + drawn++;
+            long seed = next++;
+            if (!selected.test(seed)) {
+                continue;
+            }
+            drawn++;
             if (!known.contains(seed)) {
                 return OptionalLong.of(seed);
             }

@@ -4,6 +4,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.sim.run.Outcome;
 import io.flotilla.sim.run.Simulation;
+import io.flotilla.sim.run.Workload;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -54,6 +55,9 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--alone", description = "skip the seeds in --corpus")
     private boolean alone;
 
+    @Option(names = "--transactions", description = "skip the seeds without transactional producers")
+    private boolean transactions;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
@@ -63,7 +67,11 @@ public final class SimulateCommand implements Callable<Integer> {
         if (trace) {
             return traced(out);
         }
-        Seeds queue = new Seeds(alone ? List.of() : Corpus.known(corpus), from, seeds);
+        Seeds queue = new Seeds(
+                alone ? List.of() : Corpus.known(corpus),
+                from,
+                seeds,
+                seed -> !transactions || Workload.hasTransactions(seed));
         int workers = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
         Clock clock = new SystemClock();
         Report report = new Report(out, clock::nanos);

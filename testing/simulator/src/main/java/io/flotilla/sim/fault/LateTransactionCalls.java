@@ -1,0 +1,40 @@
+package io.flotilla.sim.fault;
+
+import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
+import io.flotilla.sim.rpc.LateCalls;
+import io.grpc.MethodDescriptor;
+import java.util.List;
+
+/**
+ * For a while, delays half of the calls of one kind between a transaction coordinator and other brokers. The longest
+ * delays exceed the sender's deadline, so the request arrives after its retry and after later transactions.
+ */
+final class LateTransactionCalls implements Fault {
+    private static final List<MethodDescriptor<?, ?>> METHODS = List.of(
+            TransactionCoordinationServiceGrpc.getEnlistMethod(),
+            TransactionCoordinationServiceGrpc.getEnlistMethod(),
+            TransactionCoordinationServiceGrpc.getWriteMarkersMethod(),
+            TransactionCoordinationServiceGrpc.getWriteMarkersMethod(),
+            TransactionCoordinationServiceGrpc.getResolveMethod(),
+            TransactionCoordinationServiceGrpc.getForwardTransactionMethod());
+    private static final int[] DELAYS_MS_MAX = {100, 1_000, 9_000};
+
+    @Override
+    public String kind() {
+        return "transaction-calls-late";
+    }
+
+    @Override
+    public boolean inject(FaultContext context) {
+        LateCalls calls = context.env().network().wire().lateCalls();
+        MethodDescriptor<?, ?> method = context.anyOf(METHODS).orElseThrow();
+        int maxMs = DELAYS_MS_MAX[context.random().nextInt(DELAYS_MS_MAX.length)];
+        calls.delay(method, () -> switch (context.random().nextInt(4)) {
+            case 0 -> new LateCalls.Delay(context.between(maxMs / 2, maxMs), 0);
+            case 1 -> new LateCalls.Delay(0, context.between(maxMs / 2, maxMs));
+            default -> LateCalls.Delay.NONE;
+        });
+        context.healAfter(context.between(1_000, 5_000), () -> calls.delay(method, () -> LateCalls.Delay.NONE));
+        return true;
+    }
+}
