@@ -25,6 +25,7 @@ final class Attempt {
     /** The transactional id, which is also the name of the group that it commits an offset for. */
     final String id;
 
+    /** NONE for a call of StreamService.Transact, whose brokers may abort any number of attempts. */
     final ProducerIdAndEpoch producer;
     /** Of a Transact request; otherwise 0. */
     final long sequence;
@@ -50,6 +51,10 @@ final class Attempt {
         this.id = id;
         this.producer = producer;
         this.sequence = sequence;
+    }
+
+    boolean hasProducer() {
+        return !producer.equals(ProducerIdAndEpoch.NONE);
     }
 
     boolean isCommitted() {

@@ -100,7 +100,8 @@ final class OneOutcome implements TransactionPredicate {
                     value,
                     partition));
             check(
-                    attempt.offsetApplied == attempt.hasOffset
+                    attempt.offsetApplied
+                            || !attempt.hasOffset
                             || !logs.isCurrent(InternalTopics.CONSUMER_OFFSETS, attempt.id),
                     "%s is committed without its offset",
                     attempt);

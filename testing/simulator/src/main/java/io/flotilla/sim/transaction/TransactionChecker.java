@@ -12,6 +12,7 @@ import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.record.TransactionMarker;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.GroupOffsetValue;
 import io.flotilla.proto.internal.v1.GroupRecordKey;
 import io.flotilla.proto.internal.v1.GroupRecordValue;
@@ -104,7 +105,7 @@ public final class TransactionChecker implements Predicate {
         latestEpochs.merge(id, producer.epoch(), Math::max);
     }
 
-    /** @param ownEpoch false for a client before KIP-890, whose transactions share an epoch */
+    /** @param ownEpoch false if the producer is unknown, or keeps its epoch as before KIP-890 */
     Attempt begin(String id, ProducerIdAndEpoch producer, long sequence, boolean ownEpoch) {
         var attempt = new Attempt(attempts.size(), id, producer, sequence);
         attempts.add(attempt);
@@ -139,7 +140,8 @@ public final class TransactionChecker implements Predicate {
     void onStatus(Attempt attempt, Attempt.Status status) {
         attempt.status = status;
         if (status == Attempt.Status.COMMITTING) {
-            attempt.fenced = latestEpochs.getOrDefault(attempt.id, 0) > attempt.producer.epoch();
+            attempt.fenced =
+                    attempt.hasProducer() && latestEpochs.getOrDefault(attempt.id, 0) > attempt.producer.epoch();
         } else if (status == Attempt.Status.COMMITTED) {
             counts.merge(Transactions.COMMITTED, 1L, Long::sum);
             if (attempt.hasOffset) {
@@ -212,7 +214,7 @@ public final class TransactionChecker implements Predicate {
                 markers.computeIfAbsent(partition, first -> new Markers(new LogTransactions(), new TreeMap<>()));
         TransactionMarker last = known.last().get(batch.producerId());
         List<StoredBatch> ended = known.log().add(batch);
-        if (batch.isTransactional() && last != null) {
+        if (batch.isTransactional() && last != null && writerOf(batch).hasProducer()) {
             predicates.forEach(predicate -> predicate.appendedAfter(writerOf(batch), partition, last));
         } else if (batch.isMarker()) {
             TransactionMarker marker = batch.marker();
@@ -245,6 +247,9 @@ public final class TransactionChecker implements Predicate {
     }
 
     private void onEnded(Attempt attempt, boolean commit, String where) {
+        if (!commit && !attempt.hasProducer()) {
+            return;
+        }
         predicates.forEach(predicate -> predicate.ended(attempt, commit, where));
         if (attempt.committed == null && !commit) {
             count("aborted");
@@ -279,7 +284,13 @@ public final class TransactionChecker implements Predicate {
                     predicate -> predicate.offsetPending(attempt, offset.getMetadata(), membersOf(attempt.id)));
         } else if (key.hasPending()) {
             Attempt attempt = pendingOffsets.remove(key.getPending());
-            if (attempt != null && !attempt.offsetApplied) { // otherwise at most a late duplicate is discarded
+            if (attempt != null
+                    && logs.image()
+                            .topics()
+                            .withId(Ids.topic(key.getPending().getOffset().getTopicId()))
+                            .isEmpty()) {
+                attempt.hasOffset = attempt.offsetApplied; // the offset was deleted with its topic
+            } else if (attempt != null && !attempt.offsetApplied) { // otherwise at most a late duplicate is discarded
                 onEnded(attempt, false, InternalTopics.CONSUMER_OFFSETS);
             }
         }

@@ -1,6 +1,5 @@
 package io.flotilla.sim.transaction;
 
-import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.transaction.Participants;
@@ -27,11 +26,8 @@ import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.sim.check.AckedRecord;
-import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.transaction.BrokerCalls.Call;
-import io.flotilla.sim.world.Delays;
-import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
@@ -40,26 +36,23 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process of an application that runs transactions, one after another. Each writes one or two rounds of batches and
- * perhaps an offset, and then commits, aborts or is abandoned. Subclasses supply the protocol.
+ * A client that drives each transaction itself. A transaction writes one or two rounds of batches and perhaps an
+ * offset, and then commits, aborts or is abandoned. Subclasses supply the protocol; their {@link #begin} calls
+ * {@link #run}.
  */
-abstract class TransactionalClient {
+abstract class TransactionalClient extends ApplicationProcess {
     static final CallContext CALLER = CallContext.internal("transactional-client");
     static final int UNLIMITED = Integer.MAX_VALUE;
 
     /** How often a write is sent: once, through a brief fault, or through a failover. */
     private static final int[] TRIES = {1, 4, 40, 40};
 
-    private static final int KEYS = 20;
     private static final Set<ErrorCode> TRANSACTION_OVER = EnumSet.of(
             ErrorCode.PRODUCER_FENCED,
             ErrorCode.INVALID_PRODUCER_EPOCH,
@@ -67,14 +60,6 @@ abstract class TransactionalClient {
             ErrorCode.INVALID_TXN_STATE,
             ErrorCode.TRANSACTION_ABORTABLE);
 
-    final ClientContext context;
-    final TransactionChecker checker;
-    final TransactionalId id;
-    final Random random;
-    final OsProcess process;
-    final BrokerCalls calls;
-
-    private final String name;
     private final TransactionalOffsets offsets;
     private final Runnable onWriteAbandoned;
     private final Map<PartitionId, Integer> sequences = new TreeMap<>();
@@ -82,35 +67,13 @@ abstract class TransactionalClient {
     /** The transaction that is being written; null while it is ended, and between transactions. */
     private @Nullable Attempt writing;
 
-    private long commits;
-
-    /** @param onWriteAbandoned runs when the client gives up on a write that may have been appended */
-    record Setup(
-            ClientContext context,
-            TransactionChecker checker,
-            TransactionalId id,
-            int host,
-            String name,
-            Runnable onWriteAbandoned) {}
-
     TransactionalClient(Setup setup) {
-        this.context = setup.context();
-        this.checker = setup.checker();
-        this.id = setup.id();
-        this.name = setup.name();
+        super(setup);
         this.onWriteAbandoned = setup.onWriteAbandoned();
-        this.random = context.world().random(name);
-        this.process = new OsProcess(
-                context.world(), setup.host(), new Delays(context.world().random("delays " + name)), () -> 0);
-        this.calls = new BrokerCalls(context, process, random, checker.logs);
-        this.offsets = new TransactionalOffsets(context, checker, calls, id.name, name);
-        process.at(0, this::begin);
+        this.offsets = new TransactionalOffsets(context, checker, calls, id.name, setup.name());
     }
 
     // ---- the protocol --------------------------------------------------------------------------------------------
-
-    /** Obtains an epoch if necessary, and calls {@link #run}. */
-    abstract void begin();
 
     /** Adds participants to the transaction. From KIP-890 on, the participants do that. */
     Call<?> add(Attempt attempt, Participants participants) {
@@ -132,9 +95,6 @@ abstract class TransactionalClient {
         return UNLIMITED;
     }
 
-    /** A request has an unknown outcome, or is still in flight when its transaction is aborted. */
-    void onUnknownOutcome() {}
-
     /** The transaction was not ended, so its epoch cannot be used again. */
     abstract void discardEpoch();
 
@@ -142,39 +102,6 @@ abstract class TransactionalClient {
 
     final Optional<PartitionId> coordinator() {
         return checker.logs.partitionOf(InternalTopics.TRANSACTION_STATE, id.name);
-    }
-
-    final void say(String what, Object... values) {
-        context.world().trace().say(name, what, values);
-    }
-
-    /** Sends the request until it succeeds, fails for good, or has been sent {@code tries} times. */
-    final <R> void retry(Call<R> call, int tries, Consumer<R> onResult, Consumer<FlotillaError> onFailure) {
-        retry(call, tries, error -> error.code().mayPass(), onResult, onFailure);
-    }
-
-    private <R> void retry(
-            Call<R> call,
-            int tries,
-            Predicate<FlotillaError> retriable,
-            Consumer<R> onResult,
-            Consumer<FlotillaError> onFailure) {
-        call.send(onResult, error -> {
-            say("request failed: %s", error);
-            calls.refresh();
-            if (error.outcome() == Outcome.UNKNOWN) {
-                onUnknownOutcome();
-            }
-            if (retriable.test(error) && tries > 1) {
-                within(400, () -> retry(call, tries - 1, retriable, onResult, onFailure));
-            } else {
-                onFailure.accept(error);
-            }
-        });
-    }
-
-    final void within(int maxMs, Runnable task) {
-        process.at(random.nextLong(maxMs * World.MS), task);
     }
 
     final void run(Attempt attempt) {
@@ -291,10 +218,7 @@ abstract class TransactionalClient {
         var batch = new RecordBatchBuilder(Codec.NONE, 64)
                 .producer(attempt.producer.id(), attempt.producer.epoch(), sequence);
         for (long value : values) {
-            batch.add(
-                    process.clock().wallMs(),
-                    keyed ? Ints.toByteArray(random.nextInt(KEYS)) : null,
-                    Longs.toByteArray(value));
+            batch.add(process.clock().wallMs(), keyed ? key() : null, Longs.toByteArray(value));
         }
         var request = ProduceRequest.newBuilder()
                 .setTransactionalId(id.name)
@@ -372,26 +296,5 @@ abstract class TransactionalClient {
                     }
                     abandon();
                 });
-    }
-
-    private void onEnded(Attempt attempt, boolean commit) {
-        if (commit) {
-            commits++;
-            checker.onStatus(attempt, Attempt.Status.COMMITTED);
-        }
-        if (random.nextBoolean()) {
-            begin(); // while the markers are in flight
-        } else {
-            within(2_500, this::begin);
-        }
-    }
-
-    final long commits() {
-        return commits;
-    }
-
-    final void kill() {
-        process.end();
-        context.wire().ended(process);
     }
 }

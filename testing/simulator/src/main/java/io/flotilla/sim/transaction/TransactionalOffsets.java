@@ -6,7 +6,6 @@ import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.broker.transaction.Enlistment;
 import io.flotilla.broker.transaction.Participants;
 import io.flotilla.broker.transaction.TransactionSerde;
-import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
@@ -37,7 +36,7 @@ final class TransactionalOffsets {
     private final BrokerCalls calls;
     private final String group;
     private final String client;
-    /** The first topic by name is never deleted. */
+
     private final String topic;
 
     private String member = "";
@@ -50,11 +49,7 @@ final class TransactionalOffsets {
         this.calls = calls;
         this.group = group;
         this.client = client;
-        this.topic = context.names().stream()
-                .map(PartitionName::topic)
-                .sorted()
-                .findFirst()
-                .orElseThrow();
+        this.topic = context.names().get(0).topic();
     }
 
     private Optional<PartitionId> coordinator() {

@@ -27,7 +27,7 @@ public final class Transactions {
     private final TransactionChecker checker;
     private final Random random;
     private final List<Application> applications = new ArrayList<>();
-    private final List<TransactionalClient> processes = new ArrayList<>();
+    private final List<ApplicationProcess> processes = new ArrayList<>();
     private int ids;
     private boolean faultsEnabled = true;
 
@@ -38,26 +38,27 @@ public final class Transactions {
         applications.add(
                 new Application(setup -> random.nextInt(3) > 0 ? new GrpcClient(setup) : new KafkaClient(setup, true)));
         applications.add(new Application(setup -> new KafkaClient(setup, false)));
-        applications.add(new Application(TransactClient::new));
+        applications.add(new Application(
+                setup -> random.nextBoolean() ? new TransactClient(setup) : new StubTransactClient(setup)));
         applications.forEach(Application::scheduleFault);
     }
 
     private final class Application {
         private final int host = FIRST_HOST + applications.size();
-        private final Function<TransactionalClient.Setup, TransactionalClient> protocol;
-        private TransactionalClient client;
+        private final Function<ApplicationProcess.Setup, ApplicationProcess> protocol;
+        private ApplicationProcess client;
         private long commitsWanted;
 
-        Application(Function<TransactionalClient.Setup, TransactionalClient> protocol) {
+        Application(Function<ApplicationProcess.Setup, ApplicationProcess> protocol) {
             this.protocol = protocol;
             this.client = start(protocol, newId());
         }
 
-        private TransactionalClient start(
-                Function<TransactionalClient.Setup, TransactionalClient> factory, TransactionalId id) {
+        private ApplicationProcess start(
+                Function<ApplicationProcess.Setup, ApplicationProcess> factory, TransactionalId id) {
             String name = id.name + "/" + processes.size();
-            TransactionalClient started = factory.apply(
-                    new TransactionalClient.Setup(context, checker, id, host, name, this::onWriteAbandoned));
+            ApplicationProcess started = factory.apply(
+                    new ApplicationProcess.Setup(context, checker, id, host, name, this::onWriteAbandoned));
             processes.add(started);
             return started;
         }
@@ -80,7 +81,7 @@ public final class Transactions {
         }
 
         private void replaceProcess() {
-            TransactionalClient old = client;
+            ApplicationProcess old = client;
             if (random.nextBoolean()) {
                 old.kill();
                 checker.count("producers killed");
@@ -122,7 +123,7 @@ public final class Transactions {
 
     /** Kills all processes, whatever their transactions are doing. */
     public void kill() {
-        processes.forEach(TransactionalClient::kill);
+        processes.forEach(ApplicationProcess::kill);
     }
 
     /** Describes a transaction that has not ended everywhere. */
