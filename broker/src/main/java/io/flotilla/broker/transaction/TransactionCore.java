@@ -27,10 +27,15 @@ public final class TransactionCore {
     /** How long a timeout is postponed while the previous transaction still needs markers. */
     private static final long BLOCKED_TIMEOUT_MS = 1_000;
 
+    private static final long COMPLETION_DELAY_MS = 1_000;
+
     private final TransactionSettings settings;
     private final TransactionQuota quota;
     private final TransactionalIds ids;
-    private final TransactionTimeouts timeouts = new TransactionTimeouts();
+    /** When each ongoing transaction times out. */
+    private final Deadlines timeouts = new Deadlines();
+    /** When to write each completion that is only in memory. */
+    private final Deadlines completionWrites = new Deadlines();
 
     /** The ids whose current epoch no producer has been given. Not stored: after a load, every epoch counts as used. */
     private final Set<String> unusedEpochs = new TreeSet<>();
@@ -173,10 +178,20 @@ public final class TransactionCore {
                 && ongoing.participants().containsAll(request.participants());
     }
 
+    /**
+     * Whether an enlisted participant may write before the record is committed. If a failover loses the record,
+     * {@link #resolve} must find the writes' transaction, which it can only if their epoch has no other.
+     */
+    public boolean permitsEarlyWrites(Enlistment request) {
+        TransactionalIdState state = ids.get(request.transactionalId());
+        return !request.verifyOnly() && state != null && state.isEpochFresh();
+    }
+
     private Optional<FlotillaError> checkNewParticipants(TransactionalIdState state, Enlistment request) {
         if (request.verifyOnly()) {
             return Optional.of(TransactionErrors.notAdded(state.id()));
-        } else if (state.needsMarkers()) {
+        } else if (state.needsMarkers()
+                && !state.isEpochFresh()) { // partitions could not tell the two transactions apart
             return Optional.of(TransactionErrors.concurrent(state.id()));
         }
         Participants more = request.participants();
@@ -298,15 +313,20 @@ public final class TransactionCore {
         ids.sendMarkers(decided);
     }
 
-    /** Completes a transaction once all its markers are committed. Returns false if it was already complete. */
-    public TransactionDecision<Boolean> onMarkersCommitted(String id, EndedTransaction ended) {
+    /**
+     * Completes a transaction once all its markers are committed; false if it was already complete. Writes no record
+     * yet, because the next transaction's usually follows. A coordinator that loads the older record only repeats the
+     * markers.
+     */
+    public TransactionDecision<Boolean> onMarkersCommitted(String id, EndedTransaction ended, EventTime now) {
         TransactionalIdState state = ids.get(id);
         if (state == null || !ended.equals(state.ended())) {
             return ids.accept(false);
         }
-        ids.write(
+        ids.apply(
                 id,
                 state.withTransactions(state.nextNumber(), state.ongoing(), ended.withParticipants(Participants.NONE)));
+        completionWrites.start(id, now.nanos(), COMPLETION_DELAY_MS);
         return ids.accept(true);
     }
 
@@ -333,6 +353,7 @@ public final class TransactionCore {
 
     private void write(TransactionalIdState state) {
         unusedEpochs.remove(state.id());
+        completionWrites.cancel(state.id());
         ids.write(state.id(), state);
     }
 
@@ -340,7 +361,9 @@ public final class TransactionCore {
 
     /** When to call {@link #tick} next, in {@link EventTime#nanos}; Long.MAX_VALUE for never. */
     public long nextDeadlineNanos() {
-        return ids.size() == 0 ? Long.MAX_VALUE : Math.min(timeouts.nextNanos(), expirationCheckNanos);
+        return ids.size() == 0
+                ? Long.MAX_VALUE
+                : Math.min(Math.min(timeouts.nextNanos(), completionWrites.nextNanos()), expirationCheckNanos);
     }
 
     /** Aborts the transactions that have timed out, and deletes expired ids. Returns the number of ids left. */
@@ -351,6 +374,12 @@ public final class TransactionCore {
             if (!abortIfPossible(Objects.requireNonNull(ids.get(id)), now)) {
                 timeouts.start(id, now.nanos(), BLOCKED_TIMEOUT_MS);
             }
+        }
+        for (String id = completionWrites.due(now.nanos());
+                id != null && ids.recordCount() < RECORDS_PER_TICK_MAX;
+                id = completionWrites.due(now.nanos())) {
+            completionWrites.cancel(id);
+            ids.write(id, ids.get(id));
         }
         while (now.nanos() >= expirationCheckNanos && ids.recordCount() < RECORDS_PER_TICK_MAX) {
             if (!expireOne(now.expiryMs() - settings.idExpirationMs())) {
@@ -365,6 +394,7 @@ public final class TransactionCore {
         String id = ids.idleSince(idleSinceMs);
         if (id != null) {
             unusedEpochs.remove(id);
+            completionWrites.cancel(id);
             ids.write(id, null);
         }
         return id != null;

@@ -16,6 +16,7 @@ import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.proto.internal.v1.EnlistRequest;
+import io.flotilla.proto.internal.v1.EnlistResponse;
 import io.flotilla.proto.internal.v1.ResolveRequest;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -39,8 +41,10 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
 
     private record Key(String transactionalId, ProducerIdAndEpoch producer) {}
 
+    private record Caller(LongConsumer onPermitted, ResultCallback<Long> callback) {}
+
     private static final class Batch {
-        final List<ResultCallback<Long>> callbacks = new ArrayList<>();
+        final List<Caller> callers = new ArrayList<>();
         Participants participants = Participants.NONE;
     }
 
@@ -54,24 +58,25 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
     }
 
     @Override
-    public void enlist(Enlistment request, ResultCallback<Long> callback) {
+    public void enlist(Enlistment request, LongConsumer onPermitted, ResultCallback<Long> callback) {
+        var caller = new Caller(onPermitted, callback);
         if (request.verifyOnly()) { // alone, or one partition that the client did not add would fail the others
-            send(request, List.of(callback));
+            send(request, List.of(caller));
             return;
         }
         loop.execute(() -> {
             Batch batch =
                     unsent.computeIfAbsent(new Key(request.transactionalId(), request.producer()), key -> new Batch());
             batch.participants = batch.participants.plus(request.participants());
-            batch.callbacks.add(callback);
+            batch.callers.add(caller);
             loop.markDirty(this);
         });
     }
 
     @Override
     public void afterIteration(long nowNanos) {
-        unsent.forEach((key, batch) -> send(
-                new Enlistment(key.transactionalId(), key.producer(), batch.participants, false), batch.callbacks));
+        unsent.forEach((key, batch) ->
+                send(new Enlistment(key.transactionalId(), key.producer(), batch.participants, false), batch.callers));
         unsent.clear();
     }
 
@@ -80,8 +85,9 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
         return false;
     }
 
-    private void send(Enlistment request, List<ResultCallback<Long>> callbacks) {
-        Consumer<FlotillaError> onFailure = error -> callbacks.forEach(callback -> callback.onFailure(error));
+    private void send(Enlistment request, List<Caller> callers) {
+        Consumer<FlotillaError> onFailure =
+                error -> callers.forEach(caller -> caller.callback().onFailure(error));
         String id = request.transactionalId();
         Optional<Integer> coordinator = leader(locator.locate(id));
         if (coordinator.isEmpty()) {
@@ -95,9 +101,15 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
                         .setParticipants(TransactionSerde.message(request.participants()))
                         .setVerifyOnly(request.verifyOnly())
                         .setRevision(image.get().revision()),
-                ResultCallback.of(
-                        response -> callbacks.forEach(callback -> callback.onResult(response.getTransactionNumber())),
-                        onFailure));
+                ResultCallback.of(response -> callers.forEach(caller -> onEnlisted(caller, response)), onFailure));
+    }
+
+    private static void onEnlisted(Caller caller, EnlistResponse response) {
+        if (response.getConfirmed()) {
+            caller.callback().onResult(response.getTransactionNumber());
+        } else {
+            caller.onPermitted().accept(response.getTransactionNumber());
+        }
     }
 
     @Override

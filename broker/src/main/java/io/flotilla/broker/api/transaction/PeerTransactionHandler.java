@@ -69,6 +69,7 @@ public final class PeerTransactionHandler {
         coordinator.enlist(
                 enlistment,
                 request.getRevision(),
+                number -> callback.onResult(enlisted(number, false)),
                 ResultCallback.of(number -> callback.onResult(enlisted(number, true)), callback::onFailure));
     }
 

@@ -37,6 +37,7 @@ import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
 /**
@@ -115,14 +116,23 @@ public final class GroupCoordinatorService implements MetadataListener {
     /** Adds the group to a transaction, and commits offsets that take effect when the transaction does. */
     public void commit(OffsetCommit commit, Enlistment enlistment, ResultCallback<List<OffsetResult>> callback) {
         ProducerIdAndEpoch producer = enlistment.producer();
+        var number = new CompletableFuture<Long>();
+        var written = new CompletableFuture<Runnable>();
+        var unused = number.thenAccept(known -> submit(
+                commit.group(),
+                (core, now) -> core.commit(commit, new TransactionRef(producer.id(), producer.epoch(), known), now),
+                ResultCallback.of(
+                        results -> written.complete(() -> callback.onResult(results)),
+                        error -> written.complete(() -> callback.onFailure(error)))));
+        // The two writes overlap, and the response waits for both.
         transactions.enlist(
                 enlistment,
+                number::complete,
                 ResultCallback.of(
-                        number -> submit(
-                                commit.group(),
-                                (core, now) -> core.commit(
-                                        commit, new TransactionRef(producer.id(), producer.epoch(), number), now),
-                                callback),
+                        confirmed -> {
+                            number.complete(confirmed);
+                            var unusedResponse = written.thenAccept(Runnable::run);
+                        },
                         error -> callback.onFailure(notEnlisted(error))));
     }
 

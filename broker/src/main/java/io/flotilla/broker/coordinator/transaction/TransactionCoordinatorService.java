@@ -112,18 +112,28 @@ public final class TransactionCoordinatorService implements MetadataListener {
         submitAfterMarkers(request.transactionalId(), (core, now) -> core.enlist(request, revision, now), callback);
     }
 
-    /** A participant's request before its first write; see {@link TransactionCore#enlist}. */
-    public void enlist(Enlistment request, long revision, ResultCallback<Long> callback) {
+    /**
+     * A participant's request before its first write; see {@link TransactionCore#enlist}.
+     *
+     * @param onPermitted gets the transaction's number before the record is committed, if the participant may write
+     *     early
+     */
+    public void enlist(Enlistment request, long revision, LongConsumer onPermitted, ResultCallback<Long> callback) {
         String id = request.transactionalId();
-        BiFunction<TransactionCore, EventTime, TransactionDecision<Long>> operation =
-                (core, now) -> core.enlist(request, revision, now);
+        BiFunction<TransactionCore, EventTime, TransactionDecision<Long>> operation = (core, now) -> {
+            TransactionDecision<Long> decision = core.enlist(request, revision, now);
+            if (decision.value() != null && core.permitsEarlyWrites(request)) {
+                onPermitted.accept(decision.value());
+            }
+            return decision;
+        };
         withState(id, callback, (shard, state) -> {
             if (state.core.isEnlisted(request)) {
                 // A deposed coordinator may respond: the participant rejects the number of a transaction that has
                 // ended.
                 shard.submitUnchecked(loaded -> loaded.run(operation), callback);
             } else {
-                afterMarkers(shard, state, id, operation, callback);
+                shard.submit(loaded -> loaded.run(operation), retrying(id, operation, callback));
             }
         });
     }
@@ -212,20 +222,13 @@ public final class TransactionCoordinatorService implements MetadataListener {
             String id,
             BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation,
             ResultCallback<R> callback) {
-        withState(id, callback, (shard, state) -> afterMarkers(shard, state, id, operation, callback));
-    }
-
-    private <R> void afterMarkers(
-            CoordinatorShard<TransactionStateMachine> shard,
-            TransactionStateMachine state,
-            String id,
-            BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation,
-            ResultCallback<R> callback) {
-        state.afterMarkers(
-                id,
-                () -> shard.submit(loaded -> loaded.run(operation), retrying(id, operation, callback)),
-                callback::onFailure);
-        shard.onDeadlineChanged();
+        withState(id, callback, (shard, state) -> {
+            state.afterMarkers(
+                    id,
+                    () -> shard.submit(loaded -> loaded.run(operation), retrying(id, operation, callback)),
+                    callback::onFailure);
+            shard.onDeadlineChanged();
+        });
     }
 
     private void sendMarkers(String id, EndedTransaction ended, BooleanSupplier wanted) {
@@ -240,7 +243,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
                         wanted,
                         () -> runtime.notifyShard(id, shard -> {
                             shard.submitUnchecked(
-                                    state -> state.run((core, now) -> core.onMarkersCommitted(id, ended)),
+                                    state -> state.run((core, now) -> core.onMarkersCommitted(id, ended, now)),
                                     ResultCallback.of(completed -> {}, error -> {}));
                             shard.ifLoaded(state -> state.unpark(id));
                         }));

@@ -3,6 +3,7 @@ package io.flotilla.broker.partition.leader;
 import io.flotilla.broker.log.producer.ProducerState;
 import io.flotilla.broker.log.producer.ProducerStateEntry;
 import io.flotilla.broker.partition.context.PartitionContext;
+import io.flotilla.broker.partition.leader.EnlistedProducer.Append;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.partition.request.ResultCallback;
@@ -14,9 +15,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.TransactionMarker;
-import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableMap;
@@ -46,10 +45,10 @@ final class LeaderTransactions {
     private final Participants self;
     private final Consumer<TransactionMarker> abortWriter;
     /** From a transaction's first batch until its marker. */
-    private final NavigableMap<ProducerIdAndEpoch, Enlisted> enlisted =
+    private final NavigableMap<ProducerIdAndEpoch, EnlistedProducer> enlisted =
             new TreeMap<>(Comparator.comparingLong(ProducerIdAndEpoch::id).thenComparingInt(ProducerIdAndEpoch::epoch));
     /** Those that hold batches. */
-    private final Set<Enlisted> waiting = new LinkedHashSet<>(0);
+    private final Set<EnlistedProducer> waiting = new LinkedHashSet<>(0);
     /** The first offsets of open transactions with a Resolve request in flight. */
     private final Set<Long> resolving = new TreeSet<>();
     /** The first offsets of open transactions that the coordinator does not know. */
@@ -59,23 +58,6 @@ final class LeaderTransactions {
     private long nextScanNanos;
     /** The log end offset at the last scan. Transactions that start below it have been open for a whole interval. */
     private long scannedEnd;
-
-    private record Append(AppendRequest request, AppendCallback callback, Consumer<AppendCallback> write) {}
-
-    /** One producer's current transaction in this partition. */
-    private static final class Enlisted {
-        final ProducerIdAndEpoch producer;
-        final Deque<Append> held = new ArrayDeque<>(1);
-        /** 0 until the coordinator has responded. */
-        long number;
-
-        long resolveAtNanos;
-
-        Enlisted(ProducerIdAndEpoch producer, long resolveAtNanos) {
-            this.producer = producer;
-            this.resolveAtNanos = resolveAtNanos;
-        }
-    }
 
     /** @param abortWriter appends a marker if the log is writable */
     LeaderTransactions(PartitionContext context, Consumer<TransactionMarker> abortWriter) {
@@ -107,7 +89,7 @@ final class LeaderTransactions {
         } else if (heldAppends >= context.settings().pendingAcksMax()) {
             reject(append, context.errors().overloaded("appends that wait for a transaction coordinator", heldAppends));
         } else {
-            Enlisted state = enlisted.get(producer);
+            EnlistedProducer state = enlisted.get(producer);
             if (state == null) {
                 state = enlist(new Enlistment(transaction.transactionalId(), producer, self, transaction.verifyOnly()));
             }
@@ -119,25 +101,35 @@ final class LeaderTransactions {
         }
     }
 
-    private Enlisted enlist(Enlistment request) {
-        var state = new Enlisted(request.producer(), context.nowNanos() + BLOCKED_NANOS);
+    private EnlistedProducer enlist(Enlistment request) {
+        var state = new EnlistedProducer(request.producer(), context.nowNanos() + BLOCKED_NANOS);
         enlisted.put(state.producer, state);
         context.services()
                 .transactions()
                 .enlist(
                         request,
+                        number -> context.execute(() -> permit(state, number)),
                         ResultCallback.of(
                                 number -> context.execute(() -> {
-                                    state.number = number;
-                                    context.markDirty();
+                                    permit(state, number);
+                                    state.onConfirmed();
                                 }),
-                                error -> context.execute(
-                                        () -> fail(state, context.errors().notEnlisted(error)))));
+                                error -> context.execute(() -> {
+                                    state.onUnconfirmed(error);
+                                    fail(state, context.errors().notEnlisted(error));
+                                })));
         return state;
     }
 
+    private void permit(EnlistedProducer state, long number) {
+        if (state.number == 0) {
+            state.number = number;
+            context.markDirty();
+        }
+    }
+
     /** Appends the held batches, unless they must wait for the coordinator or for the previous epoch's marker. */
-    private void release(Enlisted state) {
+    private void release(EnlistedProducer state) {
         if (state.number == 0) {
             return;
         }
@@ -150,7 +142,7 @@ final class LeaderTransactions {
             while (!state.held.isEmpty()) { // one at a time: if a write throws, failAll() rejects the rest
                 Append append = state.held.remove();
                 heldAppends--;
-                append.write().accept(append.callback());
+                append.write().accept(state.afterConfirmation(append.callback()));
             }
             waiting.remove(state);
         }
@@ -161,7 +153,7 @@ final class LeaderTransactions {
         return entry != null && entry.hasOpenTransaction() && entry.epoch() < producer.epoch() ? entry : null;
     }
 
-    private void fail(Enlisted state, FlotillaError error) {
+    private void fail(EnlistedProducer state, FlotillaError error) {
         enlisted.remove(state.producer, state);
         waiting.remove(state);
         heldAppends -= state.held.size();
@@ -269,7 +261,7 @@ final class LeaderTransactions {
     }
 
     void onTick(long nowNanos) {
-        for (Enlisted state : List.copyOf(waiting)) {
+        for (EnlistedProducer state : List.copyOf(waiting)) {
             ProducerStateEntry blocking = openInEarlierEpoch(state.producer);
             if (state.held.element().request().context().expired(nowNanos)) {
                 fail(state, context.errors().expired());

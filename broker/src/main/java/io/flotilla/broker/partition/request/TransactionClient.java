@@ -2,6 +2,7 @@ package io.flotilla.broker.partition.request;
 
 import io.flotilla.broker.transaction.Enlistment;
 import io.flotilla.broker.transaction.OpenWrites;
+import java.util.function.LongConsumer;
 
 /**
  * A participant's calls to transaction coordinators, without retries. Thread-safe; never blocks. Callbacks run on any
@@ -10,8 +11,11 @@ import io.flotilla.broker.transaction.OpenWrites;
 public interface TransactionClient {
     /**
      * The result is the transaction's number, once the coordinator's record lists the participants and is committed.
+     *
+     * @param onPermitted may get the number earlier. The participant may then write, but acknowledges only after the
+     *     result
      */
-    void enlist(Enlistment request, ResultCallback<Long> callback);
+    void enlist(Enlistment request, LongConsumer onPermitted, ResultCallback<Long> callback);
 
     /** The result is true if the writes must be aborted, and false if the coordinator will send a marker. */
     void resolve(OpenWrites writes, ResultCallback<Boolean> callback);

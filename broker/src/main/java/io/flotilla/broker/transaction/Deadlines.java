@@ -8,8 +8,8 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The monotonic deadlines of the ongoing transactions, by transactional id. One thread. */
-final class TransactionTimeouts {
+/** At most one monotonic deadline for each transactional id. One thread. */
+final class Deadlines {
     private record Deadline(long nanos, String id) {}
 
     private final Map<String, Deadline> byId = new TreeMap<>();
