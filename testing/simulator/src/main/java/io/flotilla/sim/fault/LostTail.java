@@ -50,7 +50,9 @@ enum LostTail implements Fault {
     private boolean isTarget(FaultContext context, PartitionId partition) {
         String topic =
                 context.image().topics().withId(partition.topic()).orElseThrow().name();
-        return topic.equals(InternalTopics.TRANSACTION_STATE) ? this == COORDINATOR_RECORD : this == MARKER && !topic.equals(InternalTopics.CONSUMER_OFFSETS);
+        return topic.equals(InternalTopics.TRANSACTION_STATE)
+                ? this == COORDINATOR_RECORD
+                : this == MARKER && !topic.equals(InternalTopics.CONSUMER_OFFSETS);
     }
 
     private final class Scenario {
