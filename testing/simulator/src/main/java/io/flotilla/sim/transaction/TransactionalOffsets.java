@@ -141,7 +141,7 @@ final class TransactionalOffsets {
                     onResult.accept(attempt);
                 }),
                 error -> {
-                    if (error.code() == ErrorCode.UNKNOWN_MEMBER_ID) {
+                    if (error.code() == ErrorCode.UNKNOWN_MEMBER_ID || error.code() == ErrorCode.ILLEGAL_GENERATION) {
                         checker.count("offsets of expired members");
                         member = "";
                         memberEpoch = 0;
