@@ -58,7 +58,7 @@ class AuthorizationRulesTest {
     private static final String NAME = "subject";
 
     private static final String SASL_USER = "sasl";
-    private static final Pattern KAFKA_DENIAL = Pattern.compile("[eE]rrorCode=(29|30|31)\\b");
+    private static final Pattern KAFKA_DENIAL = Pattern.compile("[eE]rrorCode=(29|30|31|53)\\b");
 
     /**
      * Each line lists the required ACLs, a colon, and the calls. With {@code shows=TEXT}, a call succeeds without the
@@ -103,14 +103,13 @@ class AuthorizationRulesTest {
 
     private static final Map<String, Rule> KAFKA = table("""
             public: API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE
-            authenticated: DESCRIBE_CLUSTER, ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT
-            authenticated: DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS, CREATE_DELEGATION_TOKEN
+            authenticated: DESCRIBE_CLUSTER, CREATE_DELEGATION_TOKEN
             authenticated: RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN
             topic.DESCRIBE shows=subject: METADATA all, DESCRIBE_TOPIC_PARTITIONS all
             group.DESCRIBE shows=subject: LIST_GROUPS
             topic.DESCRIBE: METADATA, LIST_OFFSETS, OFFSET_FOR_LEADER_EPOCH, DESCRIBE_TOPIC_PARTITIONS
             topic.WRITE: PRODUCE, INIT_PRODUCER_ID
-            topic.READ: FETCH
+            topic.READ: FETCH, DESCRIBE_PRODUCERS
             topic.CREATE: CREATE_TOPICS
             topic.DELETE: DELETE_TOPICS, DELETE_RECORDS
             topic.ALTER: CREATE_PARTITIONS
@@ -123,6 +122,12 @@ class AuthorizationRulesTest {
             group.DESCRIBE topic.DESCRIBE: OFFSET_FETCH
             group.DELETE: DELETE_GROUPS
             group.DELETE topic.READ: OFFSET_DELETE
+            id.WRITE: END_TXN
+            id.WRITE topic.WRITE: ADD_PARTITIONS_TO_TXN
+            id.WRITE group.READ: ADD_OFFSETS_TO_TXN
+            id.WRITE group.READ topic.READ: TXN_OFFSET_COMMIT
+            id.DESCRIBE: DESCRIBE_TRANSACTIONS
+            id.DESCRIBE shows=subject: LIST_TRANSACTIONS
             cluster.DESCRIBE: DESCRIBE_QUORUM, LIST_PARTITION_REASSIGNMENTS, DESCRIBE_LOG_DIRS, DESCRIBE_ACLS
             cluster.DESCRIBE: DESCRIBE_USER_SCRAM_CREDENTIALS
             cluster.ALTER: ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, ALTER_REPLICA_LOG_DIRS
@@ -282,13 +287,14 @@ class AuthorizationRulesTest {
     private static Reply kafka(TlsClient client, SupportedApi api, String group, String variant) throws IOException {
         boolean byId = api.key() == ApiKeys.FETCH || api.key() == ApiKeys.PRODUCE;
         var samples = new KafkaSamples(NAME, byId ? topicId() : Uuid.ZERO_UUID, group, SASL_USER);
-        ApiMessage request = samples.request(api.key(), api.maxVersion(), variant);
+        short version = api == SupportedApi.ADD_PARTITIONS_TO_TXN ? 3 : api.maxVersion(); // later ones are for brokers
+        ApiMessage request = samples.request(api.key(), version, variant);
         try (Socket socket = client.socket(CLUSTER.client())) {
             try {
                 if (api.key() == ApiKeys.SASL_AUTHENTICATE) {
                     TlsClient.call(socket, samples.request(ApiKeys.SASL_HANDSHAKE, (short) 1, ""), (short) 1);
                 }
-                String text = TlsClient.call(socket, request, api.maxVersion()).toString();
+                String text = TlsClient.call(socket, request, version).toString();
                 return new Reply(KAFKA_DENIAL.matcher(text).find() ? Verdict.DENIED : Verdict.ADMITTED, text);
             } catch (SocketTimeoutException e) {
                 return new Reply(Verdict.NO_RESPONSE, e.toString());

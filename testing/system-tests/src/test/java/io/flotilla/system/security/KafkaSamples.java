@@ -35,6 +35,8 @@ final class KafkaSamples {
             "forgotten_topics_data",
             "states_filter",
             "types_filter",
+            "state_filters",
+            "producer_id_filters",
             "assignments",
             "topics.configs",
             "configuration_keys",
@@ -49,9 +51,12 @@ final class KafkaSamples {
     /** @param user the user that the SaslAuthenticate request logs in as */
     KafkaSamples(String topic, Uuid topicId, String group, String user) {
         set(topic, "name topic topic_names resource_name subscribed_topic_names");
+        set(topic, "transactional_ids v3_and_below_transactional_id END_TXN.transactional_id");
+        set(topic, "ADD_OFFSETS_TO_TXN.transactional_id TXN_OFFSET_COMMIT.transactional_id");
         set(group, "group_id group_ids groups groups_names coordinator_keys");
         set(-1, "acks replica_id session_epoch current_leader_epoch last_fetched_epoch timestamp producer_id");
         set(-1, "producer_epoch generation_id_or_member_epoch groups.member_epoch committed_leader_epoch");
+        set(-1, "duration_filter");
         set(1, "num_partitions replication_factor replicas endpoint_type deletions.mechanism");
         set(2, "count resource_type resource_type_filter");
         set(3, "resource_pattern_type pattern_type_filter operation permission_type");
