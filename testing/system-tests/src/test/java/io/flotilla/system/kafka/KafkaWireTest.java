@@ -475,9 +475,12 @@ class KafkaWireTest {
             }
         }
 
-        assertThat(kafka.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
-                        .errorCode())
-                .isZero();
+        try (var fresh =
+                new KafkaSocket(CLUSTER.client(1))) { // the broker closes one that was silent for its first 30 s
+            assertThat(fresh.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
+                            .errorCode())
+                    .isZero();
+        }
     }
 
     @Test

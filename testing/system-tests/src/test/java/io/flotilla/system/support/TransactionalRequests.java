@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
@@ -48,14 +49,17 @@ public record TransactionalRequests(String id, long producerId, int epoch) {
     /** Sends a request to a cluster's only broker, and repeats it while a client would. */
     public static <R extends ApiMessage> R call(KafkaSocket socket, ApiMessage request, int version, Class<R> type) {
         var response = new AtomicReference<R>();
-        Await.untilNoneMissing(Duration.ofSeconds(60), () -> {
+        Supplier<String> attempt = () -> {
             try {
                 response.set(socket.call(request, version, type));
             } catch (IOException e) {
                 throw new AssertionError("no response to " + request, e);
             }
             return Collections.disjoint(errors(response.get()), RETRIED) ? "" : response.toString();
-        });
+        };
+        if (!attempt.get().isEmpty()) { // Await costs more than most requests
+            Await.untilNoneMissing(Duration.ofSeconds(60), attempt);
+        }
         return response.get();
     }
 
