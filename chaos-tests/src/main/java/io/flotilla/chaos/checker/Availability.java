@@ -73,7 +73,7 @@ public final class Availability {
             List<String> keys =
                     history.partitions().stream().map(PartitionHistory::key).toList();
             track(workload, keys, ops, loadEnd).forEach((key, op) -> lastProgress.put(new Lane(workload, key), op));
-            if (!declared.isEmpty() && !workload.isGroup()) {
+            if (!declared.isEmpty() && !workload.rebalances()) {
                 ops.stream()
                         .collect(Collectors.groupingBy(Op::process))
                         .values()
@@ -123,7 +123,9 @@ public final class Availability {
     private static boolean isProgress(Workload workload, Op op, Mop mop) {
         return mop instanceof Mop.Send send
                 ? send.outcome() == SendOutcome.ACKED
-                : op.type() == OpType.OK && op.f() == (workload.isGroup() ? Act.COMMIT : Act.POLL);
+                : op.type() == OpType.OK
+                        && !workload.isTransform()
+                        && op.f() == (workload.isGroup() ? Act.COMMIT : Act.POLL);
     }
 
     private void add(Lane lane, Stall stall) {
@@ -161,7 +163,7 @@ public final class Availability {
     /** The longest stall that was still going on when a survivable fault ended, after the failover target passed. */
     public Optional<Stall> neverResumed(FaultWindow window, Lane lane) {
         long end = window.end().tNanos();
-        long since = end - TARGET_NANOS - (lane.workload().isGroup() ? SESSION_TIMEOUT_NANOS : 0);
+        long since = end - TARGET_NANOS - (lane.workload().rebalances() ? SESSION_TIMEOUT_NANOS : 0);
         if (window.injected().tNanos() > since
                 || faults.stream().anyMatch(any -> !any.fault().survivable() && any.overlaps(since, end))) {
             return Optional.empty();

@@ -1,13 +1,11 @@
 package io.flotilla.chaos.checker;
 
-import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 
 /**
  * The read of all partitions from start to end, after all faults have been removed.
@@ -22,7 +20,7 @@ record FinalRead(int process, long beganAt, Map<String, Long> ends) {
         return ops.stream()
                 .filter(op -> op.f() == Act.FINAL && op.type() == OpType.OK)
                 .reduce((earlier, later) -> later)
-                .map(end -> new FinalRead(end.process(), beganAt(ops, end.process()), ends(end)));
+                .map(end -> new FinalRead(end.process(), beganAt(ops, end.process()), IndexedHistory.positions(end)));
     }
 
     private static long beganAt(List<Op> ops, int process) {
@@ -31,14 +29,5 @@ record FinalRead(int process, long beganAt, Map<String, Long> ends) {
                 .findFirst()
                 .orElseThrow()
                 .idx();
-    }
-
-    private static Map<String, Long> ends(Op end) {
-        Map<String, Long> ends = new TreeMap<>();
-        end.mops().forEach(mop -> {
-            Mop.Position position = (Mop.Position) mop;
-            ends.put(position.key(), position.offset());
-        });
-        return ends;
     }
 }

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Runs all checks on a history. Stateless. */
 public final class HistoryChecker {
@@ -28,6 +29,7 @@ public final class HistoryChecker {
         PartitionEnds.check(history, findings);
         ReplicaContents.check(history, findings);
         Groups.check(history, findings);
+        Optional<String> transactions = Transactions.check(history, findings);
         Availability availability = new Availability(history);
         availability.check(history, findings);
         Expectations.check(history, statistics, findings);
@@ -43,6 +45,6 @@ public final class HistoryChecker {
         List<Anomaly> examples = findings.examples().stream()
                 .filter(anomaly -> !legal.contains(anomaly.kind()))
                 .toList();
-        return new Verdict(counts, expected, examples, statistics, availability, history.clientErrors());
+        return new Verdict(counts, expected, examples, statistics, availability, history.clientErrors(), transactions);
     }
 }

@@ -154,6 +154,16 @@ final class IndexedHistory {
         return expectation.filter(expected -> expected.rules().contains(rule)).isPresent();
     }
 
+    /** The offsets of an operation that consists of positions, by partition. */
+    static Map<String, Long> positions(Op op) {
+        Map<String, Long> offsets = new TreeMap<>();
+        op.mops().forEach(mop -> {
+            Mop.Position position = (Mop.Position) mop;
+            offsets.put(position.key(), position.offset());
+        });
+        return offsets;
+    }
+
     /** The operations of one kind, in time order. */
     List<Op> ops(Act f) {
         return ops.stream().filter(op -> op.f() == f).toList();

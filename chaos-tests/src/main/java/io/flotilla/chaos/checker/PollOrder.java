@@ -26,7 +26,7 @@ final class PollOrder {
         PollOrder order = new PollOrder(history, findings);
         for (Op op : history.ops()) {
             if (op.type() != OpType.OK
-                    || history.workload(op).filter(Workload::isGroup).isPresent()) {
+                    || history.workload(op).filter(Workload::rebalances).isPresent()) {
                 continue;
             }
             switch (op.f()) {

@@ -7,6 +7,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.StringJoiner;
 
@@ -16,6 +17,7 @@ import java.util.StringJoiner;
  * @param counts by kind, the number of anomalies that fail the run
  * @param expected by kind, the number of anomalies that result from a loss that the scenario expects
  * @param examples the first few anomalies of each kind
+ * @param transactions how many had each outcome; empty without a transactional workload
  */
 public record Verdict(
         Map<AnomalyKind, Integer> counts,
@@ -23,7 +25,8 @@ public record Verdict(
         List<Anomaly> examples,
         Statistics statistics,
         Availability availability,
-        List<Op> clientErrors) {
+        List<Op> clientErrors,
+        Optional<String> transactions) {
     private static final double SECOND = 1e9;
 
     public boolean holds() {
@@ -36,6 +39,7 @@ public record Verdict(
         out.printf(
                 "acks        %,d records acknowledged, %,d unknown, %,d refused; %,d reads%n",
                 statistics.acked(), statistics.unknown(), statistics.notApplied(), statistics.reads());
+        transactions.ifPresent(outcomes -> out.printf("txns        %s%n", outcomes));
         out.printf(
                 "gap         longest between two acks of one partition: %.2f s (%s, at %.1f s)%n",
                 gap.nanos() / SECOND, gap.key(), gap.beganNanos() / SECOND);
@@ -74,7 +78,9 @@ public record Verdict(
                 .flatMapToLong(window -> availability.lanes().stream()
                         .filter(lane -> lane.workload() == Workload.PRODUCER
                                 || lane.workload() == Workload.PUBLISH
-                                || lane.workload() == Workload.KAFKA_PRODUCER)
+                                || lane.workload() == Workload.KAFKA_PRODUCER
+                                || lane.workload() == Workload.TRANSFER
+                                || lane.workload() == Workload.KAFKA_TRANSFER)
                         .mapToLong(lane -> availability.outageNanos(window, lane)))
                 .max();
         if (longest.isEmpty()) {

@@ -9,6 +9,11 @@ public interface Fault {
     /** Injects the fault into a healthy cluster, removes it, and returns when the cluster is healthy again. */
     void run(Nemesis nemesis) throws IOException, InterruptedException;
 
+    /** How often even the shortest run must call {@link #run}. */
+    default int minInjections() {
+        return 1;
+    }
+
     default Set<Capability> requires() {
         return Set.of();
     }

@@ -80,7 +80,7 @@ final class Progress {
             successfulSends++;
         }
         for (Mop mop : op.mops()) {
-            if (mop instanceof Mop.Read read && !client.workload.isGroup()) {
+            if (mop instanceof Mop.Read read && !client.workload.rebalances()) {
                 client.lastRead.put(read.key(), read.offset());
                 lastConsumed.merge(new Flow(client.workload, read.key()), read.offset(), Math::max);
             } else if (mop instanceof Mop.Position commit && op.f() == Act.COMMIT && op.type() == OpType.OK) {

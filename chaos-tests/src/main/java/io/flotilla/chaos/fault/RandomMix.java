@@ -11,7 +11,8 @@ public record RandomMix() implements Fault {
     @Override
     public void run(Nemesis nemesis) throws IOException, InterruptedException {
         SplittableRandom random = nemesis.random();
-        Target target = draw(random, List.of(Target.values()));
+        Target target =
+                draw(random, List.of(Target.PARTITION_LEADER, Target.ACTIVE_CONTROLLER, Target.GROUP_COORDINATOR));
         List<Fault> faults = List.of(
                 new Kill(target),
                 new Pause(target),

@@ -1,8 +1,11 @@
 package io.flotilla.chaos.fault;
 
+import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.chaos.history.Mop;
+import io.flotilla.chaos.history.Workload;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TopicDescription.PartitionDescription;
+import io.flotilla.model.id.InternalTopics;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
@@ -41,6 +44,22 @@ public enum Target {
                     .get(0)
                     .orThrow();
             return new Victim(group.coordinator().brokerId(), "coordinator of " + group.group());
+        }
+    },
+    /** The coordinator of one of the transfer workload's transactional ids. */
+    TRANSACTION_COORDINATOR {
+        @Override
+        public Victim find(Admin admin, String topic, RandomGenerator random) {
+            String id = Workload.KAFKA_TRANSFER.transactionalId(topic, random.nextInt(2));
+            String stateTopic = InternalTopics.TRANSACTION_STATE;
+            List<PartitionDescription> partitions = Objects.requireNonNull(
+                            admin.describeTopics(List.of(stateTopic)).get(stateTopic))
+                    .partitions();
+            return new Victim(
+                    partitions
+                            .get(InternalTopic.partitionOf(id, partitions.size()))
+                            .leader(),
+                    "coordinator of " + id);
         }
     };
 

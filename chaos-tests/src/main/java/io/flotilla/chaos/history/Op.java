@@ -17,7 +17,14 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
     }
 
     public enum Act {
+        /** In a transactional workload, a whole transaction: OK if it committed, FAIL if it cannot have committed. */
         SEND,
+        /** During a SEND: all records are acknowledged, and the producer is about to commit. */
+        COMMIT_TRANSACTION,
+        /** During a SEND: all records are acknowledged, and the producer is about to abort on purpose. */
+        ABORT_TRANSACTION,
+        /** During a SEND: a record is acknowledged, and a successor has taken over the transactional id. */
+        FENCE,
         POLL,
         /** A consumer is assigned partitions and start offsets. */
         ASSIGN,
@@ -29,6 +36,10 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         COMMIT,
         /** A client requests the partitions' end offsets. */
         END_OFFSETS,
+        /** The last stable offsets after the load has stopped. They must reach the preceding END_OFFSETS. */
+        STABLE_OFFSETS,
+        /** The committed offsets of a transform workload's group after the load has stopped. */
+        COMMITTED_OFFSETS,
         /** The scenario's requirements, recorded before the run starts. */
         EXPECT,
         /** A consumer that started after healing has read every partition from offset 0 to the given position. */

@@ -21,10 +21,39 @@ public enum Workload {
     /** Kafka's Java producer, with default settings. */
     KAFKA_PRODUCER,
     /** The members of a classic group, using Kafka's Java consumer. */
-    KAFKA_GROUP;
+    KAFKA_GROUP,
+    /** Kafka's Java consumer, with all partitions assigned. */
+    KAFKA_CONSUMER,
+    /** Transactional producers that write a debit and a credit to two different partitions. */
+    TRANSFER,
+    /** A group whose transactions write a receipt for each debit and credit, and commit the consumed offsets. */
+    TRANSFORM,
+    /** As {@link #TRANSFER}, using Kafka's Java client. */
+    KAFKA_TRANSFER,
+    /** As {@link #TRANSFORM}, using Kafka's Java client. */
+    KAFKA_TRANSFORM;
 
+    /** Whether it is a group that records its assignments and commits. */
     public boolean isGroup() {
         return this == GROUP || this == CONSUME || this == KAFKA_GROUP;
+    }
+
+    public boolean isTransform() {
+        return this == TRANSFORM || this == KAFKA_TRANSFORM;
+    }
+
+    public boolean isTransactional() {
+        return this == TRANSFER || this == KAFKA_TRANSFER || isTransform();
+    }
+
+    /** The transactional id of this workload's first or second producer. */
+    public String transactionalId(String topic, int index) {
+        return topic + "-" + this + "-" + index;
+    }
+
+    /** Whether partitions move between its processes, so that one process need not read a partition continuously. */
+    public boolean rebalances() {
+        return isGroup() || isTransform();
     }
 
     /** Whether it works on every partition all the time, so that a lack of progress is an outage. */

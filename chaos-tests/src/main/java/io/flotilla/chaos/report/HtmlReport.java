@@ -92,6 +92,7 @@ public final class HtmlReport {
         html.add(
                 "<dl><dt>Records<dd>%,d acknowledged, %,d with unknown outcome, %,d rejected; %,d reads",
                 statistics.acked(), statistics.unknown(), statistics.notApplied(), statistics.reads());
+        verdict.transactions().ifPresent(outcomes -> html.add("<dt>Transactions<dd>%s", outcomes));
         html.add("<dt>Faults<dd>%d", verdict.availability().faults().size());
         html.add(
                 "<dt>Leader changes<dd>%d of partitions, %d of the controller",
@@ -141,7 +142,7 @@ public final class HtmlReport {
         List<FaultWindow> faults = availability.faults();
         html.add(
                 "<h2>Outage per fault</h2><p class=note>The longest time without an acknowledged"
-                        + " write (producer, publish), a delivered record (consumer) or a new commit"
+                        + " write (producers), a delivered record (consumer) or a new commit"
                         + " (group, consume). Yellow is over %.0f s.</p>",
                 Availability.TARGET_NANOS / 1e9);
         for (int i = 0; i < Math.min(faults.size(), FAULTS_MAX); i++) {

@@ -3,9 +3,11 @@ package io.flotilla.chaos.scenario;
 import static io.flotilla.chaos.fault.Target.ACTIVE_CONTROLLER;
 import static io.flotilla.chaos.fault.Target.GROUP_COORDINATOR;
 import static io.flotilla.chaos.fault.Target.PARTITION_LEADER;
+import static io.flotilla.chaos.fault.Target.TRANSACTION_COORDINATOR;
 
 import io.flotilla.chaos.fault.ClockJump;
 import io.flotilla.chaos.fault.Corruption;
+import io.flotilla.chaos.fault.Cycle;
 import io.flotilla.chaos.fault.Fault;
 import io.flotilla.chaos.fault.FullDisk;
 import io.flotilla.chaos.fault.HungDisk;
@@ -69,7 +71,15 @@ public enum Scenario {
     ROLLING_RESTART("restart each node in turn, without client errors", new RollingRestart()),
     ROLLING_UPGRADE("upgrade from the last release, without errors in that release's client", new RollingUpgrade()),
     REASSIGNMENT("move all replicas off a partition leader and back", new Reassignment(PARTITION_LEADER)),
-    RANDOM_MIX("draw each fault and its target from the seed", new RandomMix());
+    RANDOM_MIX("draw each fault and its target from the seed", new RandomMix()),
+    TRANSACTIONS(
+            "transfer money in transactions, through kills, a network cut, a pause and a power loss",
+            new Cycle(
+                    new Kill(PARTITION_LEADER),
+                    new Kill(TRANSACTION_COORDINATOR),
+                    new NetworkPartition(TRANSACTION_COORDINATOR, Shape.PEERS),
+                    new Pause(TRANSACTION_COORDINATOR),
+                    new PowerLoss()));
 
     static final int PARTITIONS = 6;
 
@@ -137,6 +147,7 @@ public enum Scenario {
                 atLeast(replicas, faults, 0, 0);
             case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS, KAFKA_KILL_LEADER ->
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
+            case TRANSACTIONS -> atLeast(replicas, faults, 1, 0);
             case CLOCK_JUMP -> atLeast(replicas, faults, 0, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
             case POWER_LOSS_REPLICATED -> atLeast(replicas, faults, 0, 0, Rule.LOSS_EXPECTED);
             case REASSIGNMENT ->

@@ -108,10 +108,10 @@ public final class ScenarioRun {
     }
 
     private int minFaults() {
-        return scenario.repeats() ? settings.minFaults() : 1;
+        return Math.max(scenario.fault().minInjections(), scenario.repeats() ? settings.minFaults() : 1);
     }
 
-    private Mop.Expectation expectation() {
+    Mop.Expectation expectation() {
         return scenario.expectation(NODES, minFaults());
     }
 
@@ -151,8 +151,12 @@ public final class ScenarioRun {
             arguments.add("--workloads=producer,consumer,reread,group");
         } else if (scenario == Scenario.KAFKA_CLIENTS || scenario == Scenario.KAFKA_KILL_LEADER) {
             arguments.add("--workloads=kafka_producer,kafka_group,consumer");
+        } else if (scenario == Scenario.TRANSACTIONS) {
+            arguments.add("--workloads=transfer,transform,consumer,kafka_transfer,kafka_transform,kafka_consumer");
+            // With the default of 30 s, two requests to a paused node would use up the time allowed for a failover.
+            arguments.add("--kafka-config=request.timeout.ms=3000");
         }
-        if (scenario == Scenario.KAFKA_KILL_LEADER) {
+        if (scenario == Scenario.KAFKA_KILL_LEADER || scenario == Scenario.TRANSACTIONS) {
             // A killed container's address drops packets. With the default 10 to 30 s per attempt, the client can spend
             // over a minute connecting to it, without asking another broker for metadata; see
             // docs/develop/kafka-clients.md.

@@ -1,6 +1,5 @@
 package io.flotilla.chaos.workload;
 
-import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import io.flotilla.client.Consumer;
@@ -22,7 +21,7 @@ final class EndOffsetPoller implements Runnable {
     @Override
     public void run() {
         int process = load.newProcess();
-        try (Consumer consumer = new Consumer(load.config(Map.of("auto.offset.reset", "none")))) {
+        try (Consumer consumer = new Consumer(load.config(load.uncommitted()))) {
             while (!load.isEnding()) {
                 try {
                     fetchEndOffsets(load, process, consumer);
@@ -38,14 +37,7 @@ final class EndOffsetPoller implements Runnable {
     static Map<TopicPartition, Long> fetchEndOffsets(Load load, int process, Consumer consumer) {
         load.history().write(process, OpType.INVOKE, Act.END_OFFSETS, List.of());
         Map<TopicPartition, Long> ends = consumer.endOffsets(load.partitions());
-        load.history()
-                .write(
-                        process,
-                        OpType.OK,
-                        Act.END_OFFSETS,
-                        ends.entrySet().stream()
-                                .map(end -> new Mop.Position(end.getKey().toString(), end.getValue()))
-                                .toList());
+        load.history().write(process, OpType.OK, Act.END_OFFSETS, Load.positions(ends));
         return ends;
     }
 }

@@ -27,7 +27,7 @@ final class FinalReader {
         int process = load.newProcess();
         long beganNanos = clock.nanos();
         try (Consumer consumer =
-                new Consumer(load.config(Map.of("auto.offset.reset", "none", "max.poll.records", "2000")))) {
+                new Consumer(load.readerConfig(Map.of("auto.offset.reset", "none", "max.poll.records", "2000")))) {
             Map<TopicPartition, Long> ends = EndOffsetPoller.fetchEndOffsets(load, process, consumer);
             Map<TopicPartition, Long> starts = new TreeMap<>();
             load.partitions().forEach(partition -> starts.put(partition, 0L));

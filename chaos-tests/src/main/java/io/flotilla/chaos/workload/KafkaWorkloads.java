@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -86,20 +87,54 @@ final class KafkaWorkloads {
         }
     }
 
+    /** Reads all partitions from offset 0 until the load ends. */
+    static void follow(Load load, Map<String, String> overrides) {
+        Map<String, Object> config = new HashMap<>(load.readerConfig(Map.of("auto.offset.reset", "none")));
+        config.putAll(overrides);
+        try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+            int process = load.newProcess(Workload.KAFKA_CONSUMER);
+            consumer.assign(
+                    load.partitions().stream().map(KafkaWorkloads::kafka).toList());
+            consumer.assignment().forEach(partition -> consumer.seek(partition, 0));
+            load.history()
+                    .write(
+                            process,
+                            OpType.OK,
+                            Act.ASSIGN,
+                            load.partitions().stream()
+                                    .map(partition -> new Mop.Position(partition.toString(), 0))
+                                    .toList());
+            while (!load.isEnding()) {
+                load.history().write(process, OpType.INVOKE, Act.POLL, List.of());
+                List<Mop.Read> reads = reads(consumer.poll(Duration.ofMillis(PAUSE_MS)));
+                load.history().write(process, OpType.OK, Act.POLL, reads);
+                reads.forEach(read -> load.onProgress(Workload.KAFKA_CONSUMER, read.key()));
+            }
+        }
+    }
+
+    static List<Mop.Read> reads(ConsumerRecords<byte[], byte[]> records) {
+        List<Mop.Read> reads = new ArrayList<>();
+        records.forEach(record -> {
+            var partition = new TopicPartition(record.topic(), record.partition());
+            reads.add(new Mop.Read(
+                    partition.toString(), record.offset(), Payload.decode(partition, record.offset(), record.value())));
+        });
+        return reads;
+    }
+
+    static org.apache.kafka.common.TopicPartition kafka(TopicPartition partition) {
+        return new org.apache.kafka.common.TopicPartition(partition.topic(), partition.partition());
+    }
+
     private record Member(Load load, int process, KafkaConsumer<byte[], byte[]> consumer)
             implements ConsumerRebalanceListener {
         void pollAndCommit() {
             load.history().write(process, OpType.INVOKE, Act.POLL, List.of());
             var records = consumer.poll(Duration.ofMillis(PAUSE_MS));
-            List<Mop.Read> reads = new ArrayList<>();
+            List<Mop.Read> reads = reads(records);
             Map<String, Mop.Position> positions = new TreeMap<>();
-            records.forEach(record -> {
-                var partition = new TopicPartition(record.topic(), record.partition());
-                String key = partition.toString();
-                reads.add(
-                        new Mop.Read(key, record.offset(), Payload.decode(partition, record.offset(), record.value())));
-                positions.put(key, new Mop.Position(key, record.offset() + 1));
-            });
+            reads.forEach(read -> positions.put(read.key(), new Mop.Position(read.key(), read.offset() + 1)));
             load.history().write(process, OpType.OK, Act.POLL, reads);
             if (reads.isEmpty()) {
                 return;

@@ -27,6 +27,7 @@ final class Load {
     private final String bootstrapServer;
     private final List<TopicPartition> partitions;
     private final HistoryWriter history;
+    private final boolean transactional;
     private final AtomicInteger processes = new AtomicInteger();
     private final Map<TopicPartition, AtomicLong> values = new TreeMap<>();
     private final Map<TopicPartition, Long> readUpTo = new ConcurrentSkipListMap<>();
@@ -35,12 +36,13 @@ final class Load {
     private final Set<String> awaited = new ConcurrentSkipListSet<>();
     private volatile boolean ending;
 
-    Load(String bootstrapServer, String topic, int partitions, HistoryWriter history) {
+    Load(String bootstrapServer, String topic, int partitions, HistoryWriter history, boolean transactional) {
         this.bootstrapServer = bootstrapServer;
         this.partitions = IntStream.range(0, partitions)
                 .mapToObj(partition -> new TopicPartition(topic, partition))
                 .toList();
         this.history = history;
+        this.transactional = transactional;
         this.partitions.forEach(partition -> values.put(partition, new AtomicLong()));
     }
 
@@ -48,6 +50,31 @@ final class Load {
         Map<String, String> config = new TreeMap<>(more);
         config.put("bootstrap.servers", bootstrapServer);
         return config;
+    }
+
+    /** Sets the isolation level only under transactions, because the client of an earlier release lacks the key. */
+    Map<String, String> readerConfig(Map<String, String> more) {
+        Map<String, String> config = config(more);
+        if (transactional) {
+            config.put("isolation.level", "read_committed");
+        }
+        return config;
+    }
+
+    /** The settings of a consumer whose end offsets are the high watermarks. */
+    Map<String, String> uncommitted() {
+        return transactional ? Map.of("isolation.level", "read_uncommitted") : Map.of();
+    }
+
+    static List<Mop.Position> positions(Map<TopicPartition, Long> offsets) {
+        return offsets.entrySet().stream()
+                .map(offset -> new Mop.Position(offset.getKey().toString(), offset.getValue()))
+                .toList();
+    }
+
+    /** The partition that has this key in the history. */
+    TopicPartition partition(String key) {
+        return partitions.get(Integer.parseInt(key.substring(topic().length() + 1)));
     }
 
     String topic() {
@@ -150,7 +177,7 @@ final class Load {
     }
 
     /** A value that was never sent to the partition. */
-    private long newValue(TopicPartition partition) {
+    long newValue(TopicPartition partition) {
         AtomicLong last = values.get(partition);
         if (last == null) {
             throw new IllegalArgumentException(partition + " is not part of this load");

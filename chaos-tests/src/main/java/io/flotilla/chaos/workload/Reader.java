@@ -44,7 +44,7 @@ final class Reader {
     void follow(boolean restarts) {
         while (!load.isEnding()) {
             int process = load.newProcess(Workload.CONSUMER);
-            try (Consumer consumer = new Consumer(load.config(CONFIG))) {
+            try (Consumer consumer = new Consumer(load.readerConfig(CONFIG))) {
                 assign(
                         load,
                         process,
@@ -70,7 +70,7 @@ final class Reader {
     void reread() {
         while (!load.isEnding()) {
             int process = load.newProcess(Workload.REREAD);
-            try (Consumer consumer = new Consumer(load.config(CONFIG))) {
+            try (Consumer consumer = new Consumer(load.readerConfig(CONFIG))) {
                 Map<TopicPartition, Long> unread = offsets(partition -> Math.max(1, load.readEnd(partition)));
                 assign(load, process, consumer, offsets(partition -> 0L));
                 while (!unread.isEmpty() && !load.isEnding()) {
@@ -93,9 +93,7 @@ final class Reader {
     }
 
     static void assign(Load load, int process, Consumer consumer, Map<TopicPartition, Long> starts) {
-        List<Mop.Position> positions = starts.entrySet().stream()
-                .map(start -> new Mop.Position(start.getKey().toString(), start.getValue()))
-                .toList();
+        List<Mop.Position> positions = Load.positions(starts);
         load.history().write(process, OpType.INVOKE, Act.ASSIGN, positions);
         consumer.assign(starts.keySet());
         starts.forEach(consumer::seek);
@@ -113,16 +111,15 @@ final class Reader {
             load.recordError(process, e.toString());
             return Optional.empty();
         }
-        load.history()
-                .write(
-                        process,
-                        OpType.OK,
-                        Act.POLL,
-                        records.stream()
-                                .map(record -> new Mop.Read(
-                                        record.topicPartition().toString(), record.offset(), Payload.decode(record)))
-                                .toList());
+        load.history().write(process, OpType.OK, Act.POLL, reads(records));
         records.forEach(record -> load.readUpTo(record.topicPartition(), record.offset()));
         return Optional.of(records);
+    }
+
+    static List<Mop.Read> reads(List<ConsumerRecord> records) {
+        return records.stream()
+                .map(record ->
+                        new Mop.Read(record.topicPartition().toString(), record.offset(), Payload.decode(record)))
+                .toList();
     }
 }

@@ -39,6 +39,8 @@ public final class WorkloadCommand implements Callable<Integer> {
     private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final int GROUP_MEMBERS = 3;
     private static final int POLL_INTERVAL_MS = 100;
+    private static final List<Workload> PLAIN_WRITERS =
+            List.of(Workload.PRODUCER, Workload.HASTY, Workload.PUBLISH, Workload.KAFKA_PRODUCER);
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -90,7 +92,7 @@ public final class WorkloadCommand implements Callable<Integer> {
             names = "--workloads",
             split = ",",
             paramLabel = "NAME",
-            description = "any of ${COMPLETION-CANDIDATES}; default: all but Kafka's")
+            description = "any of ${COMPLETION-CANDIDATES}; default: producer to consume")
     private Set<Workload> workloads = EnumSet.range(Workload.PRODUCER, Workload.CONSUME);
 
     @Option(
@@ -114,18 +116,11 @@ public final class WorkloadCommand implements Callable<Integer> {
                 .filter(workload -> clientCount(workload) > 0)
                 .sorted()
                 .toList();
-        if (partitions < 1) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "--partitions must be at least 1, not " + partitions);
-        }
-        if (Collections.disjoint(
-                selected, List.of(Workload.PRODUCER, Workload.HASTY, Workload.PUBLISH, Workload.KAFKA_PRODUCER))) {
-            throw new CommandLine.ParameterException(
-                    spec.commandLine(), "the workloads " + selected + " write nothing; add producer, hasty or publish");
-        }
+        boolean transactional = selected.stream().anyMatch(Workload::isTransactional);
+        validate(selected, transactional);
         try (HistoryWriter writer = new HistoryWriter(history, clock);
                 GrpcBrokers brokers = new GrpcBrokers(bootstrapServer)) {
-            Load load = new Load(bootstrapServer, topic, partitions, writer);
+            Load load = new Load(bootstrapServer, topic, partitions, writer, transactional);
             SplittableRandom random = new SplittableRandom(seed);
             for (Workload workload : selected) {
                 for (int i = 0; i < clientCount(workload); i++) {
@@ -140,10 +135,29 @@ public final class WorkloadCommand implements Callable<Integer> {
                 client.join();
             }
             producers.forEach(Producer::close);
+            if (transactional) {
+                new Bank(load, kafkaConfig).settle(selected, clock);
+            }
             boolean all = new FinalReader(load, clock).readAll();
             out().println(all ? "everything was read" : "not everything could be read");
             out().flush();
             return all ? 0 : 1;
+        }
+    }
+
+    private void validate(List<Workload> selected, boolean transactional) {
+        if (partitions < 1) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "--partitions must be at least 1, not " + partitions);
+        }
+        if (Collections.disjoint(selected, PLAIN_WRITERS) && !transactional) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "the workloads " + selected + " write nothing; add producer, hasty or publish");
+        }
+        if (transactional && (partitions < 2 || !Collections.disjoint(selected, PLAIN_WRITERS))) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(),
+                    "transactional workloads need at least 2 partitions, and none of the workloads " + PLAIN_WRITERS);
         }
     }
 
@@ -152,7 +166,8 @@ public final class WorkloadCommand implements Callable<Integer> {
             case PRODUCER -> senders;
             case HASTY -> hastySenders;
             case CONSUMER -> readers;
-            case REREAD -> 1;
+            case REREAD, KAFKA_CONSUMER -> 1;
+            case TRANSFER, TRANSFORM, KAFKA_TRANSFER, KAFKA_TRANSFORM -> Bank.PRODUCERS;
             case GROUP, CONSUME, KAFKA_GROUP -> GROUP_MEMBERS;
             case PUBLISH, KAFKA_PRODUCER -> partitions;
         };
@@ -186,6 +201,9 @@ public final class WorkloadCommand implements Callable<Integer> {
                         () -> KafkaWorkloads.produce(
                                 load, kafkaConfig, load.partitions().get(index), random));
             case KAFKA_GROUP -> start(name, () -> KafkaWorkloads.consume(load, kafkaConfig));
+            case KAFKA_CONSUMER -> start(name, () -> KafkaWorkloads.follow(load, kafkaConfig));
+            case TRANSFER, TRANSFORM, KAFKA_TRANSFER, KAFKA_TRANSFORM ->
+                start(name, () -> new Bank(load, kafkaConfig).run(workload, index, random));
             case CONSUME -> start(name, () -> GrpcConsumer.run(load, brokers, index, index == 0, random));
         }
     }

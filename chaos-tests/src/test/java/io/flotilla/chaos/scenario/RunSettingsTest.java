@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.chaos.history.Mop;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
@@ -23,6 +25,12 @@ class RunSettingsTest {
     void killScenarioRequiresItsTargetRoleToMove() {
         assertThat(Scenario.KILL_LEADER.expectation(3, 5)).isEqualTo(new Mop.Expectation(3, 5, 4, 0));
         assertThat(Scenario.KILL_CONTROLLER.expectation(3, 5)).isEqualTo(new Mop.Expectation(3, 5, 0, 4));
+    }
+
+    @Test
+    void shortestTransactionsRunStillInjectsEachOfItsFiveFaults() {
+        var run = new ScenarioRun(Scenario.TRANSACTIONS, settings(0.1, "all"), new PrintWriter(Writer.nullWriter()));
+        assertThat(run.expectation().faults()).isEqualTo(5);
     }
 
     @Test

@@ -44,7 +44,7 @@ class GrpcConsumerTest {
         Path file = folder.resolve("history");
         try (HistoryWriter history = new HistoryWriter(file, new OpCounter());
                 GrpcBrokers brokers = new GrpcBrokers(endpoint)) {
-            Load load = new Load(endpoint, PARTITION.topic(), 1, history);
+            Load load = new Load(endpoint, PARTITION.topic(), 1, history, false);
             beforeFirstAck = () -> {
                 stream.join().onNext(record(1));
                 stream.join().onNext(record(2));
