@@ -44,6 +44,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -205,6 +206,24 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         partition.append(
                 new AppendRequest(caller(1_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, converted, null),
                 callback);
+        settle();
+        return callback;
+    }
+
+    /** A transactional batch of a producer that takes a new epoch for each transaction. */
+    RecordingCallback<AppendResult> produceTransactional(ByteBuffer batch) {
+        RecordingCallback<AppendResult> callback = new RecordingCallback<>();
+        var transaction = new AppendRequest.Transactional("id", false);
+        partition.append(
+                new AppendRequest(caller(30_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, null, transaction),
+                callback);
+        settle();
+        return callback;
+    }
+
+    RecordingCallback<AppendResult> writeMarker(TransactionMarker marker) {
+        RecordingCallback<AppendResult> callback = new RecordingCallback<>();
+        partition.writeMarker(marker, caller(30_000), callback);
         settle();
         return callback;
     }
