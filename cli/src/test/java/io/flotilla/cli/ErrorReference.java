@@ -78,7 +78,25 @@ final class ErrorReference {
                     INVALID_REGULAR_EXPRESSION -> "Correct the value that the message names";
             case STALE_BROKER_EPOCH, INVALID_UPDATE_VERSION, DUPLICATE_BROKER_REGISTRATION, INELIGIBLE_REPLICA ->
                 "Between nodes only";
-            case NOT_ENOUGH_REPLICAS_AFTER_APPEND, PRODUCER_FENCED -> "Reserved; never sent";
+            default -> transactionRemedy(code);
+        };
+    }
+
+    private static String transactionRemedy(ErrorCode code) {
+        return switch (code) {
+            case NOT_ENOUGH_REPLICAS_AFTER_APPEND ->
+                "The transaction coordinator did not confirm the batches. Send them again";
+            case PRODUCER_FENCED -> "Another producer uses the transactional id, or the transaction timed out";
+            case INVALID_TXN_STATE -> "The transaction wrote nothing, or has ended with the other outcome";
+            case INVALID_PRODUCER_ID_MAPPING ->
+                "The transactional id has expired or has another producer id. Initialize it again";
+            case INVALID_TRANSACTION_TIMEOUT -> "Use a timeout from 1 ms to `transaction.max.timeout.ms`";
+            case CONCURRENT_TRANSACTIONS -> "The markers of the previous transaction are not yet committed";
+            case TRANSACTIONAL_ID_AUTHORIZATION_FAILED ->
+                "The request has no transactional id, or no ACL allows its use";
+            case UNSTABLE_OFFSET_COMMIT -> "An open transaction holds one of the offsets";
+            case TRANSACTIONAL_ID_NOT_FOUND -> "The transactional id was never used, or has expired";
+            case TRANSACTION_ABORTABLE -> "Abort the transaction, then begin another";
             default -> groupOrAdminRemedy(code);
         };
     }
