@@ -114,6 +114,11 @@ public final class CompactionState {
         return markerCleanupOffset;
     }
 
+    /** The {@link #markerCleanupOffset} for followers: this log has no transactional batch below it. Any thread. */
+    public long resolvedOffset() {
+        return Math.min(markerCleanupOffset, cleanedOffset);
+    }
+
     /** @param offset the lowest {@link #cleanedOffset} of all assigned replicas. Loop only. */
     public void advanceMarkerCleanup(long offset) {
         if (offset > markerCleanupOffset) {
@@ -284,6 +289,7 @@ public final class CompactionState {
 
     /** Durably drops a checkpoint above the truncation point, or later appends would count as clean. */
     synchronized void truncateCheckpoint(long end) {
+        markerCleanupOffset = Math.min(markerCleanupOffset, end);
         if (cleanedTo() > end) {
             storage.disk().delete(storage.path(LogFileNames.CLEANER_CHECKPOINT));
             storage.disk().syncDirectory(storage.folder());

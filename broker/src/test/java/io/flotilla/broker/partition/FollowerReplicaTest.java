@@ -13,6 +13,8 @@ import io.flotilla.broker.partition.request.DigestRange;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
@@ -133,6 +135,34 @@ class FollowerReplicaTest {
         partition.follows(2, EPOCH).diverges(2, 3, 1);
         assertThat(partition.log().endOffsetForEpoch(5)).isEqualTo(new EpochEnd(3, 1));
         assertThat(partition.log().lastEpoch()).isEqualTo(3);
+    }
+
+    @Test
+    void followerRestoredFromAnOlderCopyRefetchesATransactionWhoseMarkerMayBeGone() {
+        ByteBuffer open = TestBatches.idempotent(7, 0, 2);
+        BatchPatch.transactional(BatchView.at(open, 0), true);
+        BatchPatch.assign(BatchView.at(open, 0), 1, EPOCH, 1_000);
+        var partition = PartitionFixture.synced().follows(2, EPOCH);
+        partition.receives(2, 2, TestBatches.together(TestBatches.stored(0, EPOCH, 1), open));
+
+        partition.receivesWithoutMarkers(2, 9, TestBatches.stored(2, EPOCH, 3));
+        assertThat(partition.lastFetch().logEnd()).isEqualTo(1);
+        assertThat(partition.log().producers().openTransactions()).isEmpty();
+
+        partition.receivesWithoutMarkers(2, 9, TestBatches.stored(1, EPOCH, 2, 3));
+        assertThat(partition.lastFetch().logEnd()).isEqualTo(3);
+    }
+
+    /** If it is elected uncleanly, it writes new transactions at the offsets that it lacks or has truncated. */
+    @Test
+    void followerKeepsTheMarkersAboveItsOwnLog() {
+        var partition = PartitionFixture.synced().follows(2, 3);
+        partition.receivesWithoutMarkers(
+                2, 9, TestBatches.together(TestBatches.stored(0, 3, 1), TestBatches.stored(1, 3, 2)));
+        assertThat(partition.log().compaction().markerCleanupOffset()).isEqualTo(2);
+
+        partition.follows(3, EPOCH).diverges(3, 3, 1);
+        assertThat(partition.log().compaction().markerCleanupOffset()).isEqualTo(1);
     }
 
     @Test

@@ -334,6 +334,26 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return settle();
     }
 
+    /** Delivers a response to the last fetch, from a leader that may have removed the markers below its watermark. */
+    PartitionFixture receivesWithoutMarkers(int leader, long highWatermark, ByteBuffer batches) {
+        ReplicaRequest to = lastFetchRequest();
+        ReplicaResponseHeader header = new ReplicaResponseHeader(
+                to.leaderEpoch(),
+                to.session(),
+                to.fetchOffset(),
+                highWatermark,
+                0,
+                0,
+                null,
+                null,
+                null,
+                null,
+                false,
+                highWatermark);
+        partition.onResponse(leader, new ReceivedResponse(header, batches), () -> {});
+        return settle();
+    }
+
     ReplicaRequest lastSent() {
         return sent.get(sent.size() - 1);
     }

@@ -152,6 +152,11 @@ public final class FollowerReplica implements ReplicaRole {
             truncated();
         } else if (step instanceof FollowerStep.Discard discarded) {
             discard(discarded.reason());
+        } else if (mayMissMarker(header)) {
+            long end = context.log().logEnd();
+            context.log().truncateTo(firstOpenOffset());
+            context.logDeletion(context.log().logEnd(), end, "the leader may have removed their transaction's marker");
+            truncated();
         } else if (batches.hasRemaining() && !context.space().acceptsFollowerAppends()) {
             adoptLeaderOffsets(header); // adopting the leader's log start offset may free space
             throw new DiskException(DiskException.Kind.FULL, context.space().lowSpaceMessage());
@@ -167,6 +172,24 @@ public final class FollowerReplica implements ReplicaRole {
                     + context.log().logEnd());
             reportCorruption(header);
         }
+    }
+
+    /**
+     * Whether this log has an open transaction, and ends where the leader has removed markers. Only a log that was
+     * restored from an older copy can. It must refetch the transaction's batches, which the leader has cleaned.
+     */
+    private boolean mayMissMarker(ReplicaResponseHeader header) {
+        return context.log().logEnd() < header.markerCleanupOffset()
+                && firstOpenOffset() < context.log().logEnd();
+    }
+
+    /** Ignores a transaction that starts below the log start, which no truncation would remove. */
+    private long firstOpenOffset() {
+        Long offset = context.log()
+                .producers()
+                .openTransactions()
+                .ceilingKey(context.log().logStart());
+        return offset == null ? Long.MAX_VALUE : offset;
     }
 
     /**
@@ -192,7 +215,7 @@ public final class FollowerReplica implements ReplicaRole {
     private void adoptLeaderOffsets(ReplicaResponseHeader header) {
         state.onLog(context.followerLog());
         state.adoptHighWatermark(header.highWatermark());
-        context.log().compaction().advanceMarkerCleanup(header.markerCleanupOffset());
+        context.log().compaction().advanceMarkerCleanup(Math.min(header.markerCleanupOffset(), state.highWatermark()));
         if (header.logStart() > context.log().logStart()) {
             context.advanceLogStart(Math.min(header.logStart(), state.highWatermark()), "the leader deleted them");
         }

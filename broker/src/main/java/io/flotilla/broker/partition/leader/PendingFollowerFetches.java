@@ -211,7 +211,7 @@ final class PendingFollowerFetches {
                 null,
                 null,
                 rest != null,
-                context.log().compaction().markerCleanupOffset());
+                context.log().compaction().resolvedOffset());
         waiting.callback().onResult(new ReplicaResponse(header, records));
         return rest;
     }
