@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * For a while, delays half of the calls of one kind between a transaction coordinator and other brokers. The longest
- * delays exceed the sender's deadline, so the request arrives after its retry and after later transactions.
+ * delays exceed the sender's deadline, so the request arrives after its retry and after later transactions. The other
+ * half of the markers arrive repeatedly.
  */
 final class LateTransactionCalls implements Fault {
     private static final List<MethodDescriptor<?, ?>> METHODS = List.of(
@@ -29,12 +30,13 @@ final class LateTransactionCalls implements Fault {
         LateCalls calls = context.env().network().wire().lateCalls();
         MethodDescriptor<?, ?> method = context.anyOf(METHODS).orElseThrow();
         int maxMs = DELAYS_MS_MAX[context.random().nextInt(DELAYS_MS_MAX.length)];
+        boolean repeats = method.equals(TransactionCoordinationServiceGrpc.getWriteMarkersMethod());
         calls.delay(method, () -> switch (context.random().nextInt(4)) {
-            case 0 -> new LateCalls.Delay(context.between(maxMs / 2, maxMs), 0);
-            case 1 -> new LateCalls.Delay(0, context.between(maxMs / 2, maxMs));
-            default -> LateCalls.Delay.NONE;
+            case 0 -> new LateCalls.Delay(context.between(maxMs / 2, maxMs), 0, 0);
+            case 1 -> new LateCalls.Delay(0, context.between(maxMs / 2, maxMs), 0);
+            default -> new LateCalls.Delay(0, 0, repeats ? context.between(5, 300) : 0);
         });
-        context.healAfter(context.between(1_000, 5_000), () -> calls.delay(method, () -> LateCalls.Delay.NONE));
+        context.healAfter(context.between(2_000, 8_000), () -> calls.delay(method, () -> LateCalls.Delay.NONE));
         return true;
     }
 }

@@ -1,32 +1,31 @@
 package io.flotilla.sim.fault;
 
-import io.flotilla.model.id.InternalTopics;
-import io.flotilla.model.id.PartitionId;
-import io.flotilla.sim.check.ReplicaView;
-import io.flotilla.sim.check.StoredBatch;
-import io.flotilla.sim.check.StoredLog;
+import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.rpc.Wire;
-import io.flotilla.sim.world.World;
+import java.util.function.IntConsumer;
 
 /**
- * Withholds a leader's replication and kills it after its next append, which its successor therefore lacks. Its other
- * calls continue until then, so a transaction coordinator can permit writes on the strength of a record that it loses.
+ * Withholds the replication of the broker that receives the next call of one kind, and then kills it, so that its
+ * successors lack what it appended. Its other calls continue until then.
  */
 enum LostTail implements Fault {
-    COORDINATOR_RECORD("transaction-record-lost", 300),
-    /** Kills at once, so that the restarted replica truncates only the marker. */
-    MARKER("marker-lost", 0);
-
-    private static final long POLL_NANOS = 5 * World.MS;
-    private static final long TIMEOUT_NANOS = 1_500 * World.MS;
+    /** The coordinator permits writes on the strength of a record that it loses. */
+    COORDINATOR_RECORD("transaction-record-lost", 100, 3_000),
+    /**
+     * Kills at once, so that the replica later truncates only the marker, which reopens its transaction. It may stay
+     * down until the other replicas have compacted that transaction.
+     */
+    MARKER("marker-lost", 2, 12_000);
 
     private final String kind;
     private final int lingerMsMax;
+    private final int downMsMax;
 
-    LostTail(String kind, int lingerMsMax) {
+    LostTail(String kind, int lingerMsMax, int downMsMax) {
         this.kind = kind;
         this.lingerMsMax = lingerMsMax;
+        this.downMsMax = downMsMax;
     }
 
     @Override
@@ -36,85 +35,34 @@ enum LostTail implements Fault {
 
     @Override
     public boolean inject(FaultContext context) {
-        context.anyOf(context.partitions().stream()
-                        .filter(partition -> isTarget(context, partition))
-                        .toList())
-                .ifPresent(partition -> context.nodes().stream()
-                        .filter(node -> node.replica(partition)
-                                .filter(ReplicaView::leadsByController)
-                                .isPresent())
-                        .forEach(leader -> new Scenario(context, partition, leader).hold()));
-        return false; // counted when the leader is killed
+        IntConsumer strike =
+                id -> context.nodes().stream().filter(node -> node.id() == id).forEach(node -> strike(context, node));
+        context.env()
+                .network()
+                .wire()
+                .lateCalls()
+                .beforeNext(
+                        this == MARKER
+                                ? TransactionCoordinationServiceGrpc.getWriteMarkersMethod()
+                                : TransactionCoordinationServiceGrpc.getEnlistMethod(),
+                        strike);
+        return false; // counted when the broker is killed
     }
 
-    private boolean isTarget(FaultContext context, PartitionId partition) {
-        String topic =
-                context.image().topics().withId(partition.topic()).orElseThrow().name();
-        return topic.equals(InternalTopics.TRANSACTION_STATE)
-                ? this == COORDINATOR_RECORD
-                : this == MARKER && !topic.equals(InternalTopics.CONSUMER_OFFSETS);
-    }
-
-    private final class Scenario {
-        private final FaultContext context;
-        private final World world;
-        private final Wire wire;
-        private final PartitionId partition;
-        private final Node leader;
-        private final long deadlineNanos;
-
-        Scenario(FaultContext context, PartitionId partition, Node leader) {
-            this.context = context;
-            this.world = context.env().world();
-            this.wire = context.env().network().wire();
-            this.partition = partition;
-            this.leader = leader;
-            this.deadlineNanos = world.nowNanos() + TIMEOUT_NANOS;
+    private void strike(FaultContext context, Node broker) {
+        if (context.isHealed()) {
+            return;
         }
-
-        private StoredLog log() {
-            return leader.replica(partition).map(ReplicaView::stored).orElse(StoredLog.EMPTY);
-        }
-
-        void hold() {
-            awaitAppend(log().end(), wire.holdReplication(leader.id()));
-        }
-
-        private void awaitAppend(long offset, Runnable release) {
-            StoredBatch appended = log().at(offset).orElse(null);
-            if (context.isHealed() || !leader.running() || world.nowNanos() > deadlineNanos) {
-                release.run();
-            } else if (appended == null) {
-                world.at(POLL_NANOS, () -> awaitAppend(offset, release));
-            } else if (LostTail.this == MARKER && !appended.isMarker()) {
-                release.run();
-                world.at(POLL_NANOS, this::holdOnceReplicated);
-            } else {
-                context.healAfter(context.between(0, lingerMsMax), () -> kill(release));
-            }
-        }
-
-        /** A transaction's marker can follow its batches only once they are committed. */
-        private void holdOnceReplicated() {
-            boolean waits = leader.replica(partition)
-                    .flatMap(ReplicaView::status)
-                    .filter(status -> status.highWatermark() < status.logEnd())
-                    .isPresent();
-            if (waits && world.nowNanos() < deadlineNanos) {
-                world.at(POLL_NANOS / 5, this::holdOnceReplicated);
-            } else {
-                hold();
-            }
-        }
-
-        private void kill(Runnable release) {
+        Wire wire = context.env().network().wire();
+        Runnable release = wire.holdReplication(broker.id());
+        context.healAfter(context.between(1, lingerMsMax), () -> {
             if (!context.isHealed()) {
-                leader.kill();
-                context.nodes().forEach(node -> wire.reset(node.id(), leader.id())); // drops the withheld responses
+                broker.kill();
+                context.nodes().forEach(node -> wire.reset(node.id(), broker.id())); // drops the withheld responses
                 context.countInjected(kind);
-                context.healAfter(context.between(500, 3_000), leader::start);
+                context.healAfter(context.between(500, downMsMax), broker::start);
             }
             release.run();
-        }
+        });
     }
 }

@@ -69,8 +69,8 @@ public final class Swarm {
     /** Only in runs with transactions. */
     private static final List<Independent> TRANSACTIONAL = List.of(
             new Independent(LostCoordinator.OF_TRANSACTIONS, "lost transaction coordinators", 3, 40_000),
-            new Independent(LostTail.COORDINATOR_RECORD, "lost transaction records", 2, 20_000),
-            new Independent(LostTail.MARKER, "lost markers", 2, 20_000),
+            new Independent(LostTail.COORDINATOR_RECORD, "lost transaction records", 1, 30_000),
+            new Independent(LostTail.MARKER, "lost markers", 2, 30_000),
             new Independent(new LateTransactionCalls(), "late transaction calls", 1, 10_000));
 
     private final FaultContext context;

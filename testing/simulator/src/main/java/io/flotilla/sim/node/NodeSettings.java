@@ -33,6 +33,8 @@ public record NodeSettings(
         boolean cleans) {
     public static final String CLUSTER_ID = "simulated";
 
+    private static final int SEGMENT_BYTES_MIN = 1_500;
+
     public NodeSettings {
         nodes = List.copyOf(nodes);
         voters = List.copyOf(voters);
@@ -47,7 +49,7 @@ public record NodeSettings(
                 all.subList(0, 3),
                 1 + random.nextInt(2),
                 1 + random.nextInt(2),
-                1_500 << random.nextInt(5),
+                SEGMENT_BYTES_MIN << random.nextInt(5),
                 true,
                 0,
                 0,
@@ -97,6 +99,11 @@ public record NodeSettings(
 
     public NodeSettings withGroups(int partitions) {
         return new NodeSettings(nodes, voters, disks, loops, segmentBytes, scrub, freeBytesMin, partitions, cleans);
+    }
+
+    public NodeSettings withSmallestSegments() {
+        return new NodeSettings(
+                nodes, voters, disks, loops, SEGMENT_BYTES_MIN, scrub, freeBytesMin, groupPartitions, cleans);
     }
 
     public NodeSettings withCleaning() {

@@ -12,8 +12,10 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -21,11 +23,24 @@ import java.util.function.Supplier;
  * request runs even if its sender has given up. One instance per run.
  */
 public final class LateCalls {
+    private static final int REPEATS = 4;
+
     private final Map<String, Supplier<Delay>> delays = new TreeMap<>();
 
-    /** The extra latency of one call. */
-    public record Delay(long requestNanos, long responseNanos) {
-        public static final Delay NONE = new Delay(0, 0);
+    private final Map<String, IntConsumer> triggers = new TreeMap<>();
+
+    /**
+     * The extra latency of one call.
+     *
+     * @param repeatNanos if positive, the request arrives a few more times at this interval, as from deposed senders
+     */
+    public record Delay(long requestNanos, long responseNanos, long repeatNanos) {
+        public static final Delay NONE = new Delay(0, 0, 0);
+    }
+
+    /** Passes the receiver's host to the action, once, just before the next call of the method runs. */
+    public void beforeNext(MethodDescriptor<?, ?> method, IntConsumer action) {
+        triggers.put(method.getFullMethodName(), action);
     }
 
     /** Draws a delay for each call of the method that starts from now on. */
@@ -38,10 +53,27 @@ public final class LateCalls {
             @Override
             public <Q, R> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-                Delay delay = delays.getOrDefault(call.getMethodDescriptor().getFullMethodName(), () -> Delay.NONE)
-                        .get();
+                String method = call.getMethodDescriptor().getFullMethodName();
+                Optional.ofNullable(triggers.remove(method)).ifPresent(action -> action.accept(process.node()));
+                Delay delay = delays.getOrDefault(method, () -> Delay.NONE).get();
                 if (delay.equals(Delay.NONE)) {
                     return next.startCall(call, headers);
+                }
+                if (delay.repeatNanos() > 0) {
+                    return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+                        @Override
+                        public void onMessage(Q request) {
+                            super.onMessage(request);
+                            for (int i = 1; i <= REPEATS; i++) {
+                                process.at(i * delay.repeatNanos(), () -> {
+                                    ServerCall.Listener<Q> again =
+                                            next.startCall(new LateCall<>(call, never -> {}), headers);
+                                    again.onMessage(request);
+                                    again.onHalfClose();
+                                });
+                            }
+                        }
+                    };
                 }
                 var late = new LateCall<>(call, task -> process.at(delay.responseNanos(), task));
                 return new LateListener<>(

@@ -83,10 +83,20 @@ final class Convergence {
 
     /**
      * Every transactional producer must commit again. They are then killed, and the transactions that they leave behind
-     * must end. Neither is required while a partition may stay offline, because its markers cannot be written.
+     * must end. Neither is required while a partition is allowed to be offline, and is, because its markers cannot be
+     * written.
      */
     private void await(Transactions transactions) {
-        if (liveness.expected(cluster).equals(cluster.partitions())) {
+        List<PartitionId> expected = liveness.expected(cluster);
+        boolean available = true;
+        for (PartitionId partition : cluster.partitions()) {
+            PartitionState state = cluster.partition(partition).orElseThrow();
+            boolean recovered = core.containsAll(state.isr())
+                    && state.isr().size() >= cluster.minIsr(partition)
+                    && !cluster.budget().mayServeCorruption(partition);
+            available &= expected.contains(partition) || recovered;
+        }
+        if (available) {
             transactions.expectCommits();
             await("TransactionsEnd", TRANSACTION_NANOS_MAX, transactions::uncommitted);
             transactions.kill();

@@ -50,7 +50,9 @@ public record Workload(
 
     NodeSettings applyTo(NodeSettings settings) {
         NodeSettings coordinating = internalTopics() > 0 ? settings.withGroups(internalPartitions) : settings;
-        return compacted ? coordinating.withCleaning() : coordinating;
+        NodeSettings cleaning = compacted ? coordinating.withCleaning() : coordinating;
+        // Markers must become removable while a replica is down.
+        return compacted && transactional ? cleaning.withSmallestSegments() : cleaning;
     }
 
     int internalTopics() {

@@ -36,7 +36,13 @@ final class TransactClient extends TransactionalClient {
                         .ifPresentOrElse(
                                 producer -> {
                                     checker.onEpoch(id.name, producer);
-                                    run(checker.begin(id.name, producer, sequence, true));
+                                    Attempt attempt = checker.begin(id.name, producer, sequence, true);
+                                    if (random.nextInt(5)
+                                            == 0) { // the broker that runs the attempt fails before it writes
+                                        within(4_000, this::begin);
+                                    } else {
+                                        run(attempt);
+                                    }
                                 },
                                 () -> {
                                     checker.onDuplicate(id.name, sequence);

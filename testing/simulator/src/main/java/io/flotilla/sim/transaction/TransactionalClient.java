@@ -152,7 +152,7 @@ abstract class TransactionalClient extends ApplicationProcess {
                 }
             });
         }
-        if (random.nextInt(10) == 0) { // the application aborts without waiting for its writes
+        if (random.nextInt(7) == 0) { // the application aborts without waiting for its writes
             within(20, () -> {
                 onUnknownOutcome();
                 finish(attempt, false);
@@ -199,7 +199,7 @@ abstract class TransactionalClient extends ApplicationProcess {
         } else {
             finish(attempt, false);
         }
-        if (error.outcome() == Outcome.UNKNOWN) {
+        if (error.code().mayPass()) {
             onWriteAbandoned.run();
         }
     }

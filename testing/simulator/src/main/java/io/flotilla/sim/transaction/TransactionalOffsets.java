@@ -124,7 +124,8 @@ final class TransactionalOffsets {
                 OptionalLong.of(attempt.serial),
                 OptionalInt.empty(),
                 member);
-        var commit = OffsetCommit.ofKafka(group, member, Optional.empty(), memberEpoch, List.of(entry));
+        var commit = OffsetCommit.ofKafka(
+                group, member, Optional.empty(), member.isEmpty() ? -1 : memberEpoch, List.of(entry));
         var enlistment = new Enlistment(attempt.id, attempt.producer, Participants.ofGroup(group), verifyOnly);
         return tracked(
                 attempt,

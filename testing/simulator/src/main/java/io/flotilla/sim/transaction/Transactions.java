@@ -65,7 +65,7 @@ public final class Transactions {
 
         /** The write may be one that its coordinator never heard of, and no later transaction will come across it. */
         private void onWriteAbandoned() {
-            if (faultsEnabled && random.nextInt(3) == 0) {
+            if (faultsEnabled && random.nextBoolean()) {
                 client.kill();
                 client = start(protocol, newId());
             }

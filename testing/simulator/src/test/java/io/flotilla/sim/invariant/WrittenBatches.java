@@ -5,6 +5,7 @@ import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.TransactionMarker;
 import io.flotilla.sim.check.StoredLog;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -28,17 +29,27 @@ final class WrittenBatches {
 
     /** A batch of one record with a key. */
     WrittenBatches keyed(int epoch, int key, long value) {
-        return write(
-                epoch,
-                new RecordBatchBuilder(Codec.NONE, 64)
-                        .add(
-                                1,
-                                ByteBuffer.allocate(Integer.BYTES)
-                                        .putInt(0, key)
-                                        .array(),
-                                ByteBuffer.allocate(Long.BYTES)
-                                        .putLong(0, value)
-                                        .array()));
+        return write(epoch, withRecord(key, value));
+    }
+
+    /** A batch of producer 7 in epoch 1, with one record. The cleaner clears {@code transactional} after a commit. */
+    WrittenBatches ofTransaction(int key, long value, boolean transactional) {
+        ByteBuffer bytes = withRecord(key, value).producer(7, 0, 0).build();
+        BatchPatch.transactional(BatchView.at(bytes, bytes.position()), transactional);
+        return write(1, bytes);
+    }
+
+    /** A marker of producer 7 in epoch 1. */
+    WrittenBatches marker(boolean commit) {
+        return write(1, new TransactionMarker(7, 1, commit, 0, 0, 1, next - 1).encode(1));
+    }
+
+    private static RecordBatchBuilder withRecord(int key, long value) {
+        return new RecordBatchBuilder(Codec.NONE, 64)
+                .add(
+                        1,
+                        ByteBuffer.allocate(Integer.BYTES).putInt(0, key).array(),
+                        ByteBuffer.allocate(Long.BYTES).putLong(0, value).array());
     }
 
     /** The filler batch that compaction leaves in place of this many single-record batches. */
@@ -61,7 +72,10 @@ final class WrittenBatches {
             builder.add(
                     1, null, ByteBuffer.allocate(Long.BYTES).putLong(0, value).array());
         }
-        ByteBuffer bytes = builder.build();
+        return write(epoch, builder.build());
+    }
+
+    private WrittenBatches write(int epoch, ByteBuffer bytes) {
         BatchView view = BatchView.at(bytes, bytes.position());
         BatchPatch.assign(view, next, epoch, 1);
         next = view.nextOffset();

@@ -55,6 +55,19 @@ class SimulationTest {
     }
 
     @Test
+    void transactionsMakeProgressAndAreDeterministic() {
+        Outcome outcome = outcome(1);
+
+        assertThat(outcome.counts())
+                .containsKeys(
+                        "transactions: aborted",
+                        "transactions: offsets committed",
+                        "transactions: committed by Transact",
+                        "transactions: runs in which all had to end");
+        assertThat(run(1)).isEqualTo(outcome);
+    }
+
+    @Test
     void differentSeedsGiveDifferentTraces() {
         assertThat(outcome(2).extent().traceHash())
                 .isNotEqualTo(outcome(1).extent().traceHash());
