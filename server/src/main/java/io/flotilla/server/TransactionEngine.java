@@ -125,7 +125,8 @@ final class TransactionEngine {
 
     /** The service that other brokers call. */
     ServerServiceDefinition internal(GroupCoordinatorService groups, ReplicaAdmission admission) {
-        var descriptions = new TransactionDescriptions(coordinator, base.security.authorizer(), base.image, base.clock);
+        var descriptions = new TransactionDescriptions(
+                coordinator, base.security.authorizer(), base.image, base.clock, base.ports.readers());
         var handler = new PeerTransactionHandler(coordinator, groups, descriptions, base.registry::find);
         return TransactionServices.forPeers(handler, admission::checkCluster, base.clock);
     }

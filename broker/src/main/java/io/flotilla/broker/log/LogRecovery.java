@@ -184,7 +184,8 @@ public final class LogRecovery {
             }
         }
         long end = readFrom(start);
-        if (snapshotsContradicted) {
+        // A snapshot above a corrupt log's end may count transactions as ended whose markers are lost.
+        if (snapshotsContradicted || (end < start && producers.lastMarkerOffset() >= end)) {
             segments.forEach(LogSegment::reset);
             epochs = new LeaderEpochCache();
             producers = new ProducerState(storage.config().producers());

@@ -327,6 +327,7 @@ public final class PartitionLog {
                 uncommittedMarkers.truncateTo(cut.end());
                 logEnd = cut.end();
                 view = newView();
+                stableOffset = lastStableOffset(highWatermark);
             }
             epochs.truncateTo(logEnd);
             return logEnd;

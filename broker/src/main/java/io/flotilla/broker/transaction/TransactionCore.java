@@ -22,10 +22,15 @@ import org.jspecify.annotations.Nullable;
  * {@code spareId} is an unused producer id of this partition, for a new transactional id or an exhausted epoch.
  */
 public final class TransactionCore {
-    private static final int RECORDS_PER_TICK_MAX = 1_000;
-    private static final long EXPIRATION_CHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** Stands in for a spare producer id, unless {@link #needsProducerId}. */
+    public static final long NO_ID = -1;
+
+    private static final long EXPIRATION_CHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** How long a timeout is postponed while the previous transaction still needs markers. */
     private static final long BLOCKED_TIMEOUT_MS = 1_000;
+
+    /** How long an abort waits for the previous transaction's markers before it does without its own. */
+    private static final long BLOCKED_ABORT_MS = 3_000;
 
     private static final long COMPLETION_DELAY_MS = 1_000;
 
@@ -83,6 +88,8 @@ public final class TransactionCore {
         TransactionalIdState state = ids.get(id);
         if (invalid.isPresent()) {
             return ids.reject(invalid.get());
+        } else if (spareId == NO_ID && needsProducerId(id)) {
+            return ids.reject(TransactionErrors.noProducerId());
         } else if (state == null) {
             return create(id, timeoutMs, spareId, now)
                     .<TransactionDecision<ProducerIdAndEpoch>>map(ids::reject)
@@ -195,10 +202,10 @@ public final class TransactionCore {
             return Optional.of(TransactionErrors.concurrent(state.id()));
         }
         Participants more = request.participants();
-        int count =
-                (state.ongoing() == null ? more : state.ongoing().participants().plus(more)).size();
-        if (count > TransactionSettings.PARTICIPANTS_MAX) {
-            return Optional.of(TransactionErrors.tooManyParticipants(state.id(), count));
+        Participants all =
+                state.ongoing() == null ? more : state.ongoing().participants().plus(more);
+        if (all.size() > TransactionSettings.PARTICIPANTS_MAX || all.groups().size() > TransactionSettings.GROUPS_MAX) {
+            return Optional.of(TransactionErrors.tooManyParticipants(state.id(), all));
         }
         return quota.admitsParticipants(more) ? Optional.empty() : Optional.of(quota.exceeded());
     }
@@ -288,16 +295,23 @@ public final class TransactionCore {
         return ids.accept(state.producer());
     }
 
-    /** Aborts the ongoing transaction and fences its epoch, unless the previous one still needs markers. */
+    /**
+     * Aborts the ongoing transaction and fences its epoch. If the previous one has needed markers for too long, deletes
+     * the ongoing one instead, and its participants abort their writes through {@link #resolve}.
+     */
     private boolean abortIfPossible(TransactionalIdState state, EventTime now) {
-        if (state.needsMarkers()) {
+        var next =
+                new ProducerIdAndEpoch(state.producer().id(), state.producer().epoch() + 1);
+        if (!state.needsMarkers()) {
+            decide(state, false, next, now);
+        } else if (state.ongoing() != null && now.expiryMs() - state.ongoing().startMs() >= BLOCKED_ABORT_MS) {
+            timeouts.cancel(state.id());
+            write(state.withProducer(next, state.producer())
+                    .withTransactions(state.nextNumber() + 1, null, state.ended())
+                    .updated(state.timeoutMs(), now.wallMs()));
+        } else {
             return false;
         }
-        decide(
-                state,
-                false,
-                new ProducerIdAndEpoch(state.producer().id(), state.producer().epoch() + 1),
-                now);
         return true;
     }
 
@@ -369,20 +383,23 @@ public final class TransactionCore {
     /** Aborts the transactions that have timed out, and deletes expired ids. Returns the number of ids left. */
     public TransactionDecision<Integer> tick(EventTime now) {
         for (String id = timeouts.due(now.nanos());
-                id != null && ids.recordCount() < RECORDS_PER_TICK_MAX;
+                id != null && !ids.isDecisionFull();
                 id = timeouts.due(now.nanos())) {
             if (!abortIfPossible(Objects.requireNonNull(ids.get(id)), now)) {
                 timeouts.start(id, now.nanos(), BLOCKED_TIMEOUT_MS);
             }
         }
         for (String id = completionWrites.due(now.nanos());
-                id != null && ids.recordCount() < RECORDS_PER_TICK_MAX;
+                id != null && !ids.isDecisionFull();
                 id = completionWrites.due(now.nanos())) {
             completionWrites.cancel(id);
             ids.write(id, ids.get(id));
         }
-        while (now.nanos() >= expirationCheckNanos && ids.recordCount() < RECORDS_PER_TICK_MAX) {
-            if (!expireOne(now.expiryMs() - settings.idExpirationMs())) {
+        while (now.nanos() >= expirationCheckNanos && !ids.isDecisionFull()) {
+            long idleMs = quota.usedBytes() > quota.limitBytes()
+                    ? Math.min(settings.idExpirationMs(), TransactionSettings.EARLY_EXPIRATION_MS)
+                    : settings.idExpirationMs();
+            if (!expireOne(now.expiryMs() - idleMs)) {
                 expirationCheckNanos = now.nanos() + EXPIRATION_CHECK_NANOS;
             }
         }
@@ -401,6 +418,12 @@ public final class TransactionCore {
     }
 
     // ---- queries -------------------------------------------------------------------------------------------------
+
+    /** Whether the id's next epoch needs a new producer id. */
+    public boolean needsProducerId(String id) {
+        TransactionalIdState state = ids.get(id);
+        return state == null || state.producer().isExhausted();
+    }
 
     /** Whether the id's previous transaction still needs markers. */
     public boolean needsMarkers(String id) {

@@ -90,11 +90,19 @@ public final class TransactionErrors {
                 "the partition or group was not added to the transaction of " + name(id) + "; abort the transaction");
     }
 
-    static FlotillaError tooManyParticipants(String id, int count) {
+    static FlotillaError tooManyParticipants(String id, Participants all) {
         return FlotillaError.notApplied(
                 ErrorCode.POLICY_VIOLATION,
-                "the transaction of " + name(id) + " would have " + count + " partitions and groups; the limit is "
-                        + TransactionSettings.PARTICIPANTS_MAX + ", so abort it and use smaller transactions");
+                "the transaction of " + name(id) + " would have "
+                        + all.partitions().size() + " partitions and "
+                        + all.groups().size() + " groups; the limits are " + TransactionSettings.GROUPS_MAX
+                        + " groups and " + TransactionSettings.PARTICIPANTS_MAX
+                        + " in total, so abort it and use smaller transactions");
+    }
+
+    public static FlotillaError noProducerId() {
+        return FlotillaError.notApplied(
+                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the controller has not yet allocated a producer id; retry");
     }
 
     public static FlotillaError notFound(String id) {
@@ -119,7 +127,8 @@ public final class TransactionErrors {
                                 + " with different content; use a higher sequence for each new request"));
     }
 
-    private static String name(String id) {
+    /** Names an id in a message, truncated. */
+    public static String name(String id) {
         return "transactional id '" + (id.length() <= SHOWN_CHARS_MAX ? id : id.substring(0, SHOWN_CHARS_MAX) + "...")
                 + "'";
     }

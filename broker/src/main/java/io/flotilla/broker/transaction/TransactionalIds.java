@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * decision has made to them. One thread.
  */
 final class TransactionalIds {
+    private static final int DECISION_RECORDS_MAX = 1_000;
+    private static final int DECISION_BYTES_MAX = 4 << 20;
+
     private final TransactionQuota quota;
     private final Map<String, TransactionalIdState> byId = new TreeMap<>();
     /** Has each id's current producer id, and that of its ended transaction. */
@@ -28,6 +31,7 @@ final class TransactionalIds {
     private final Map<String, TransactionalIdState> active = new TreeMap<>();
 
     private List<CoordinatorRecord> records = new ArrayList<>();
+    private long recordBytes;
     private Map<String, EndedTransaction> ended = new TreeMap<>();
 
     TransactionalIds(TransactionQuota quota) {
@@ -95,7 +99,9 @@ final class TransactionalIds {
     /** As {@link #apply}, and adds the change to the current decision's records. */
     void write(String id, @Nullable TransactionalIdState next) {
         apply(id, next);
-        records.add(TransactionSerde.encode(id, next));
+        CoordinatorRecord record = TransactionSerde.encode(id, next);
+        records.add(record);
+        recordBytes += record.key().length + (record.value() == null ? 0 : record.value().length);
     }
 
     /** Makes the current decision send the markers of the id's ended transaction, if it needs any. */
@@ -105,9 +111,9 @@ final class TransactionalIds {
         }
     }
 
-    /** The number of records in the current decision. */
-    int recordCount() {
-        return records.size();
+    /** Whether timers should leave further records to the next decision. */
+    boolean isDecisionFull() {
+        return records.size() >= DECISION_RECORDS_MAX || recordBytes >= DECISION_BYTES_MAX;
     }
 
     <R> TransactionDecision<R> accept(R value) {
@@ -121,6 +127,7 @@ final class TransactionalIds {
     private <R> TransactionDecision<R> finish(@Nullable R value, @Nullable FlotillaError error) {
         var decision = new TransactionDecision<R>(records, ended, value, error);
         records = new ArrayList<>();
+        recordBytes = 0;
         ended = new TreeMap<>();
         return decision;
     }

@@ -139,6 +139,42 @@ class TransactionalLogTest {
         assertThat(log.lastStableOffset(end)).isEqualTo(0);
     }
 
+    @Test
+    void recoveryThatLosesAnAbortMarkerReopensItsTransaction() {
+        append(data(1, 0, 0, "a=aborted"));
+        for (int sequence = 0; sequence < 200; sequence++) {
+            append(Batches.from(2, 0, sequence, 1));
+            if (sequence == 100) {
+                end(log, 1, false);
+            }
+        }
+        sync();
+        storage.disk()
+                .delete("p/"
+                        + storage.disk().list("p").stream()
+                                .filter(name -> name.endsWith(".log"))
+                                .sorted()
+                                .toList()
+                                .get(1));
+        storage.disk().syncDirectory("p");
+
+        restart();
+
+        assertThat(log.corruption()).isNotNull();
+        assertThat(log.lastStableOffset(log.logEnd())).isZero();
+    }
+
+    @Test
+    void truncationKeepsTheLastStableOffsetThatReadersSee() {
+        append(Batches.from(2, 0, 0, 1));
+        append(Batches.from(2, 0, 1, 1));
+        log.updateHighWatermark(1);
+
+        log.truncateTo(1);
+
+        assertThat(log.stableOffset()).isEqualTo(1);
+    }
+
     private void append(ByteBuffer batch) {
         log.appendAsLeader(batch, 0, 1_000);
     }

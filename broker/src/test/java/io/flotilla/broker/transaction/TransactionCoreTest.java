@@ -250,6 +250,59 @@ class TransactionCoreTest {
         assertRejected(core.describe(ID), ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
     }
 
+    @Test
+    void timeoutAbortsATransactionWhosePredecessorCannotGetItsMarkers() {
+        ProducerIdAndEpoch first = init();
+        enlist(first, ORDERS);
+        ProducerIdAndEpoch second = end(first, true, true).value();
+        enlist(second, BILLS);
+
+        after(TIMEOUT_MS);
+        failOver();
+
+        assertThat(mustAbort(second, BILLS)).isTrue();
+        assertThat(mustAbort(first, ORDERS)).isFalse();
+        assertThat(markers.get(ID).committed()).isTrue();
+        assertRejected(end(second, true, true), ErrorCode.PRODUCER_FENCED);
+    }
+
+    @Test
+    void idleIdExpiresEarlyWhileTheQuotaIsExceeded() {
+        init();
+        quota.add(quota.limitBytes());
+
+        after(TimeUnit.HOURS.toMillis(1));
+
+        assertThat(core.size()).isZero();
+    }
+
+    @Test
+    void transactionHasAtMostAHundredGroups() {
+        ProducerIdAndEpoch producer = init();
+        for (int i = 0; i < 100; i++) {
+            assertThat(enlist(producer, Participants.ofGroup("g" + i)).error()).isNull();
+        }
+
+        assertRejected(enlist(producer, Participants.ofGroup("one-more")), ErrorCode.POLICY_VIOLATION);
+    }
+
+    @Test
+    void tickThatExpiresLongIdsWritesABoundedBatch() {
+        core = new TransactionCore(SETTINGS, new TransactionQuota(Integer.MAX_VALUE));
+        for (int i = 0; i < 300; i++) {
+            core.init("x".repeat(30_000) + i, TIMEOUT_MS, ProducerIdAndEpoch.NONE, spareId++, now());
+        }
+        nowMs += 8 * DAY_MS;
+
+        assertThat(core.tick(now()).records()).hasSizeBetween(1, 150);
+    }
+
+    @Test
+    void newIdWithoutASpareProducerIdIsRetried() {
+        assertRejected(
+                core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, -1, now()), ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+    }
+
     private static Participants partitions(int from, int to) {
         var topic = new TopicId(new UUID(1, 1));
         return Participants.ofPartitions(IntStream.range(from, to)

@@ -44,6 +44,9 @@ final class PendingFetch {
     /** No watch reports new metadata or the loss of the controller, so a long wait checks for them this often. */
     private static final long RECHECK_MS = 1_000;
 
+    /** How long past its max_wait_ms a fetch skips batches without records. Well below clients' request timeouts. */
+    private static final long SKIP_MS_MAX = 5_000;
+
     private final KafkaContext context;
     private final FetchApi api;
     private final FetchRotation rotation;
@@ -283,7 +286,7 @@ final class PendingFetch {
         release();
         boolean skipped = false;
         for (FetchedPartition partition : partitions) {
-            skipped |= partition.skipEmptyBatches();
+            skipped |= remainingWaitMs() > -SKIP_MS_MAX && partition.skipEmptyBatches();
         }
         if (result.isDone() || skipped || tooFew) {
             dropRecords();

@@ -159,6 +159,9 @@ public final class ProduceApi {
             throw error(
                     ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, "transactional batches need a transactional id");
         }
+        TransactionErrors.checkId(request.getTransactionalId()).ifPresent(error -> {
+            throw error.exception();
+        });
         path.authorizer().require(caller, WRITE, Resource.transactionalId(request.getTransactionalId()));
         if (request.hasSparse() || request.getAcks() == io.flotilla.proto.v1.Acks.ACKS_NONE) {
             throw error(ErrorCode.INVALID_REQUEST, "transactional batches cannot use sparse sequences or ACKS_NONE");

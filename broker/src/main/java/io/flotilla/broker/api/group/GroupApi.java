@@ -158,6 +158,7 @@ public final class GroupApi {
                         .acls()
                         .check(caller, AclOperation.WRITE, Resource.transactionalId(transaction.transactionalId()))
                         .or(() -> TransactionErrors.checkFeatureLevel(offsetsPartitions.featureLevel()))
+                        .or(() -> TransactionErrors.checkId(transaction.transactionalId()))
                         .or(() -> GroupRequestValidation.group(commit.group()));
         if (invalid.isPresent()) {
             return CompletableFuture.failedFuture(invalid.get().exception());
@@ -167,18 +168,23 @@ public final class GroupApi {
                     new AuthorizedItems<>(commit.offsets(), offset -> authorizer.check(caller, READ, offset.topic()));
             return offsets.run(
                             List.<OffsetResult>of(),
-                            allowed -> CallbackFuture.<List<OffsetResult>>of(reply -> {
-                                if (transaction == null) {
-                                    coordinator.commit(commit.withOffsets(allowed), reply);
-                                } else {
-                                    coordinator.commit(commit.withOffsets(allowed), transaction, reply);
-                                }
-                            }))
+                            allowed -> commitAuthorized(commit.withOffsets(allowed), transaction))
                     .thenApply(results -> offsets.merge(
                             results,
                             (offset, error) ->
                                     new OffsetResult(offset.topic(), offset.partition(), Optional.of(error))));
         });
+    }
+
+    /** A transactional producer may commit before any consumer has created the offsets topic. */
+    private CompletableFuture<List<OffsetResult>> commitAuthorized(
+            OffsetCommit commit, @Nullable Enlistment transaction) {
+        return transaction == null
+                ? CallbackFuture.of(reply -> coordinator.commit(commit, reply))
+                : topic.ensureExists()
+                        .thenCompose(image -> CallbackFuture.<List<OffsetResult>>of(
+                                reply -> coordinator.commit(commit, transaction, reply)))
+                        .toCompletableFuture();
     }
 
     /**

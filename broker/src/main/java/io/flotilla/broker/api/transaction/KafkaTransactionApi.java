@@ -20,6 +20,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -66,6 +67,10 @@ public final class KafkaTransactionApi {
 
     /** Needs READ on the group. Creates __consumer_offsets, without which the group's marker could not be written. */
     public CompletableFuture<Long> addGroup(String id, ProducerIdAndEpoch producer, String group, CallContext caller) {
+        Optional<FlotillaError> invalid = GroupRequestValidation.group(group, true);
+        if (invalid.isPresent()) {
+            return CompletableFuture.failedFuture(invalid.get().exception());
+        }
         var request = new Enlistment(id, producer, Participants.ofGroup(group), false);
         return authorizer.ifAllowed(
                 caller,

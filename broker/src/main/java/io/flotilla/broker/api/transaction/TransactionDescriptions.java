@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
@@ -33,9 +34,14 @@ import java.util.function.Supplier;
  * page, so that no cursor reveals a hidden id. Thread-safe; never blocks.
  *
  * @param image the applied metadata
+ * @param sorter sorts and filters listings, which would delay the coordinator's loop
  */
 public record TransactionDescriptions(
-        TransactionCoordinatorService coordinator, Authorizer authorizer, Supplier<MetadataImage> image, Clock clock) {
+        TransactionCoordinatorService coordinator,
+        Authorizer authorizer,
+        Supplier<MetadataImage> image,
+        Clock clock,
+        Executor sorter) {
     private static final int PAGE_IDS_MAX = 1_000;
     private static final int PAGE_BYTES = 1 << 20;
     private static final long NONE = -1;
@@ -53,15 +59,17 @@ public record TransactionDescriptions(
             ListTransactionsRequest request, CallContext client) {
         boolean byDuration = request.hasDurationFilterMs() && request.getDurationFilterMs() >= 0;
         var listing = new CompletableFuture<ListTransactionsResponse.Builder>();
-        coordinator.list((states, errors) -> listing.complete(page(states.stream()
-                        .filter(state -> state.id().compareTo(request.getStartAfter()) > 0)
-                        .filter(state -> !byDuration || durationMs(state) > request.getDurationFilterMs())
-                        .sorted(Comparator.comparing(TransactionalIdState::id))
-                        .filter(state -> mayDescribe(client, Resource.transactionalId(state.id())))
-                        .limit(PAGE_IDS_MAX + 1)
-                        .map(state -> summary(state).build())
-                        .toList())
-                .addAllErrors(errors.stream().map(Errors::toMessage).toList())));
+        coordinator.list((states, errors) -> listing.completeAsync(
+                () -> page(states.stream()
+                                .filter(state -> state.id().compareTo(request.getStartAfter()) > 0)
+                                .filter(state -> !byDuration || durationMs(state) > request.getDurationFilterMs())
+                                .sorted(Comparator.comparing(TransactionalIdState::id))
+                                .filter(state -> mayDescribe(client, Resource.transactionalId(state.id())))
+                                .limit(PAGE_IDS_MAX + 1)
+                                .map(state -> summary(state).build())
+                                .toList())
+                        .addAllErrors(errors.stream().map(Errors::toMessage).toList()),
+                sorter));
         return listing;
     }
 

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 /** Finds a key's coordinator: the leader of the internal topic's partition that stores the key. Thread-safe. */
 public final class CoordinatorLocator {
     private static final long RETRY_AFTER_MS = 100;
+    private static final int SHOWN_CHARS_MAX = 1_024;
 
     private final InternalTopic topic;
     private final Supplier<MetadataImage> image;
@@ -58,7 +59,8 @@ public final class CoordinatorLocator {
 
     /** The error for a key that this broker does not coordinate. It names the coordinator if there is one. */
     public FlotillaError notCoordinator(String key) {
-        String subject = topic.keyType() + " '" + key + "'";
+        String subject = topic.keyType() + " '"
+                + (key.length() <= SHOWN_CHARS_MAX ? key : key.substring(0, SHOWN_CHARS_MAX) + "...") + "'";
         return locate(key)
                 .map(location -> notCoordinator(subject, location))
                 .orElseGet(() -> FlotillaError.notApplied(

@@ -15,6 +15,7 @@ import io.flotilla.broker.transaction.OpenWrites;
 import io.flotilla.broker.transaction.ProducerIdAndEpoch;
 import io.flotilla.broker.transaction.TransactionCore;
 import io.flotilla.broker.transaction.TransactionDecision;
+import io.flotilla.broker.transaction.TransactionErrors;
 import io.flotilla.broker.transaction.TransactionQuota;
 import io.flotilla.broker.transaction.TransactionSettings;
 import io.flotilla.broker.transaction.TransactionalIdState;
@@ -41,7 +42,6 @@ public final class TransactionCoordinatorService implements MetadataListener {
     public static final InternalTopic STATE_TOPIC =
             new InternalTopic(InternalTopics.TRANSACTION_STATE, "transaction", FeatureRange.TRANSACTIONS);
 
-    private static final long NO_ID = -1;
     private static final long ID_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final CoordinatorRuntime<TransactionStateMachine> runtime;
@@ -80,7 +80,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
     /** See {@link TransactionCore#init}. Waits for the markers of a transaction that it aborts. */
     public void init(
             String id, int timeoutMs, ProducerIdAndEpoch expected, ResultCallback<ProducerIdAndEpoch> callback) {
-        withSpareId(
+        withSpareIdIfNeeded(
                 id,
                 callback,
                 spareId -> submit(id, (core, now) -> core.init(id, timeoutMs, expected, spareId, now), callback));
@@ -89,7 +89,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
     /** See {@link TransactionCore#beginAttempt}. */
     public void beginAttempt(
             String id, int timeoutMs, TransactSequence sequence, ResultCallback<ProducerIdAndEpoch> callback) {
-        withSpareId(
+        withSpareIdIfNeeded(
                 id,
                 callback,
                 spareId ->
@@ -103,7 +103,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
         if (request.producer().isExhausted()) {
             withSpareId(request.id(), callback, end);
         } else {
-            end.accept(NO_ID);
+            end.accept(TransactionCore.NO_ID);
         }
     }
 
@@ -167,6 +167,16 @@ public final class TransactionCoordinatorService implements MetadataListener {
         return runtime.inspect(state -> state.core.active());
     }
 
+    private void withSpareIdIfNeeded(String id, ResultCallback<?> callback, LongConsumer request) {
+        withState(id, callback, (shard, state) -> {
+            if (state.core.needsProducerId(id)) {
+                withSpareId(id, callback, request);
+            } else {
+                request.accept(TransactionCore.NO_ID);
+            }
+        });
+    }
+
     private void withSpareId(String id, ResultCallback<?> callback, LongConsumer request) {
         CoordinatorLocator.Location location = locator.locate(id).orElse(null);
         if (location == null) {
@@ -180,9 +190,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
             if (failure == null) {
                 request.accept(TransactionalProducerIds.of(allocated, location.partition()));
             } else {
-                callback.onFailure(FlotillaError.notApplied(
-                        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-                        "the controller has not allocated a producer id in time; retry"));
+                callback.onFailure(TransactionErrors.noProducerId());
             }
         });
     }

@@ -149,7 +149,7 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
                     decision.ended()
                             .keySet()
                             .forEach(id -> LOG.info(
-                                    "Aborting the transaction of transactional id '{}': it has timed out", id));
+                                    "Aborting the transaction of {}: it has timed out", TransactionErrors.name(id)));
                     return decision;
                 },
                 (ended, failed) -> outcomes.add(ended, Cause.TIMEOUT));

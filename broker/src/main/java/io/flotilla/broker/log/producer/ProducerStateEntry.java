@@ -163,7 +163,7 @@ public final class ProducerStateEntry {
         markerOffset = batch.baseOffset();
         markerNumber = Math.max(markerNumber, marker.number());
         coordinatorEpoch = marker.coordinatorEpoch();
-        fenced = count == 0 && marker.producerEpoch() > marker.transactionEpoch();
+        fenced = count == 0;
         lastAppendMs = batch.appendTimeMs();
     }
 
