@@ -1,8 +1,6 @@
 package io.flotilla.sim.fault;
 
-import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.sim.rpc.LateCalls;
-import io.grpc.MethodDescriptor;
 import java.util.List;
 
 /**
@@ -11,13 +9,13 @@ import java.util.List;
  * half of the markers arrive repeatedly.
  */
 final class LateTransactionCalls implements Fault {
-    private static final List<MethodDescriptor<?, ?>> METHODS = List.of(
-            TransactionCoordinationServiceGrpc.getEnlistMethod(),
-            TransactionCoordinationServiceGrpc.getEnlistMethod(),
-            TransactionCoordinationServiceGrpc.getWriteMarkersMethod(),
-            TransactionCoordinationServiceGrpc.getWriteMarkersMethod(),
-            TransactionCoordinationServiceGrpc.getResolveMethod(),
-            TransactionCoordinationServiceGrpc.getForwardTransactionMethod());
+    private static final List<LateCalls.Method> METHODS = List.of(
+            LateCalls.Method.ENLIST,
+            LateCalls.Method.ENLIST,
+            LateCalls.Method.WRITE_MARKERS,
+            LateCalls.Method.WRITE_MARKERS,
+            LateCalls.Method.RESOLVE,
+            LateCalls.Method.FORWARD);
     private static final int[] DELAYS_MS_MAX = {100, 1_000, 9_000};
 
     @Override
@@ -28,9 +26,9 @@ final class LateTransactionCalls implements Fault {
     @Override
     public boolean inject(FaultContext context) {
         LateCalls calls = context.env().network().wire().lateCalls();
-        MethodDescriptor<?, ?> method = context.anyOf(METHODS).orElseThrow();
+        LateCalls.Method method = context.anyOf(METHODS).orElseThrow();
         int maxMs = DELAYS_MS_MAX[context.random().nextInt(DELAYS_MS_MAX.length)];
-        boolean repeats = method.equals(TransactionCoordinationServiceGrpc.getWriteMarkersMethod());
+        boolean repeats = method == LateCalls.Method.WRITE_MARKERS;
         calls.delay(method, () -> switch (context.random().nextInt(4)) {
             case 0 -> new LateCalls.Delay(context.between(maxMs / 2, maxMs), 0, 0);
             case 1 -> new LateCalls.Delay(0, context.between(maxMs / 2, maxMs), 0);

@@ -1,7 +1,7 @@
 package io.flotilla.sim.fault;
 
-import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.sim.node.Node;
+import io.flotilla.sim.rpc.LateCalls;
 import io.flotilla.sim.rpc.Wire;
 import java.util.function.IntConsumer;
 
@@ -41,11 +41,7 @@ enum LostTail implements Fault {
                 .network()
                 .wire()
                 .lateCalls()
-                .beforeNext(
-                        this == MARKER
-                                ? TransactionCoordinationServiceGrpc.getWriteMarkersMethod()
-                                : TransactionCoordinationServiceGrpc.getEnlistMethod(),
-                        strike);
+                .beforeNext(this == MARKER ? LateCalls.Method.WRITE_MARKERS : LateCalls.Method.ENLIST, strike);
         return false; // counted when the broker is killed
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.sim.rpc;
 
+import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.sim.world.OsProcess;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -29,6 +30,20 @@ public final class LateCalls {
 
     private final Map<String, IntConsumer> triggers = new TreeMap<>();
 
+    /** The calls between transaction coordinators and other brokers. */
+    public enum Method {
+        ENLIST(TransactionCoordinationServiceGrpc.getEnlistMethod()),
+        WRITE_MARKERS(TransactionCoordinationServiceGrpc.getWriteMarkersMethod()),
+        RESOLVE(TransactionCoordinationServiceGrpc.getResolveMethod()),
+        FORWARD(TransactionCoordinationServiceGrpc.getForwardTransactionMethod());
+
+        private final String fullName;
+
+        Method(MethodDescriptor<?, ?> descriptor) {
+            this.fullName = descriptor.getFullMethodName();
+        }
+    }
+
     /**
      * The extra latency of one call.
      *
@@ -39,13 +54,13 @@ public final class LateCalls {
     }
 
     /** Passes the receiver's host to the action, once, just before the next call of the method runs. */
-    public void beforeNext(MethodDescriptor<?, ?> method, IntConsumer action) {
-        triggers.put(method.getFullMethodName(), action);
+    public void beforeNext(Method method, IntConsumer action) {
+        triggers.put(method.fullName, action);
     }
 
     /** Draws a delay for each call of the method that starts from now on. */
-    public void delay(MethodDescriptor<?, ?> method, Supplier<Delay> delay) {
-        delays.put(method.getFullMethodName(), delay);
+    public void delay(Method method, Supplier<Delay> delay) {
+        delays.put(method.fullName, delay);
     }
 
     public ServerServiceDefinition intercept(OsProcess process, ServerServiceDefinition service) {

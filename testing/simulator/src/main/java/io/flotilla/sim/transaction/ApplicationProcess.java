@@ -3,8 +3,11 @@ package io.flotilla.sim.transaction;
 import com.google.common.primitives.Ints;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.image.PartitionState;
 import io.flotilla.sim.client.ClientContext;
-import io.flotilla.sim.transaction.BrokerCalls.Call;
+import io.flotilla.sim.node.Node;
+import io.flotilla.sim.rpc.BrokerCalls;
+import io.flotilla.sim.rpc.BrokerCalls.Call;
 import io.flotilla.sim.world.Delays;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
@@ -44,7 +47,17 @@ abstract class ApplicationProcess {
         this.random = context.world().random(name);
         this.process = new OsProcess(
                 context.world(), setup.host(), new Delays(context.world().random("delays " + name)), () -> 0);
-        this.calls = new BrokerCalls(context, process, random, checker.logs);
+        this.calls = new BrokerCalls(
+                context.wire(),
+                context.bootstrap(),
+                process,
+                random,
+                partition -> checker.logs
+                        .image()
+                        .topics()
+                        .partition(partition)
+                        .filter(PartitionState::hasLeader)
+                        .map(state -> Node.clientEndpoint(state.leader())));
         process.at(0, this::begin);
     }
 

@@ -6,7 +6,7 @@ import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.InitTransactionsRequest;
 import io.flotilla.proto.v1.TransactionServiceGrpc;
 import io.flotilla.proto.v1.TransactionalProducer;
-import io.flotilla.sim.transaction.BrokerCalls.Call;
+import io.flotilla.sim.rpc.BrokerCalls.Call;
 import java.util.Optional;
 
 /** Uses TransactionService, through any broker, as the Java client does. */

@@ -8,9 +8,8 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
+import io.flotilla.sim.rpc.BrokerCalls.Call;
 import io.flotilla.sim.rpc.KafkaProduceService;
-import io.flotilla.sim.transaction.BrokerCalls.Call;
-import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -111,8 +110,9 @@ final class KafkaClient extends TransactionalClient {
     }
 
     @Override
-    MethodDescriptor<ProduceRequest, ProduceResponse> produceMethod() {
-        return kip890 ? KafkaProduceService.METHOD : KafkaProduceService.VERIFY_ONLY;
+    Call<ProduceResponse> send(PartitionId partition, ProduceRequest request) {
+        return calls.rpc(
+                Optional.of(partition), kip890 ? KafkaProduceService.METHOD : KafkaProduceService.VERIFY_ONLY, request);
     }
 
     @Override

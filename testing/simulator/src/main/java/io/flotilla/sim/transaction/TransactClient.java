@@ -4,7 +4,7 @@ import io.flotilla.broker.transaction.TransactionSerde;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.InitTransactionsRequest;
-import io.flotilla.sim.transaction.BrokerCalls.Call;
+import io.flotilla.sim.rpc.BrokerCalls.Call;
 import java.util.Optional;
 
 /**

@@ -27,9 +27,8 @@ import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.sim.check.AckedRecord;
 import io.flotilla.sim.client.TopicPlan;
-import io.flotilla.sim.transaction.BrokerCalls.Call;
+import io.flotilla.sim.rpc.BrokerCalls.Call;
 import io.flotilla.sim.world.World;
-import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -80,8 +79,8 @@ abstract class TransactionalClient extends ApplicationProcess {
         return (Call<Attempt>) (onResult, onFailure) -> onResult.accept(attempt);
     }
 
-    MethodDescriptor<ProduceRequest, ProduceResponse> produceMethod() {
-        return LogServiceGrpc.getProduceMethod();
+    Call<ProduceResponse> send(PartitionId partition, ProduceRequest request) {
+        return calls.rpc(Optional.of(partition), LogServiceGrpc.getProduceMethod(), request);
     }
 
     Call<?> commitOffset(Attempt attempt, TransactionalOffsets group) {
@@ -226,14 +225,13 @@ abstract class TransactionalClient extends ApplicationProcess {
                 .setPartition(partition.partition())
                 .setTimeoutMs(3_000)
                 .addBatches(transactional(batch.build()));
-        return calls.rpc(Optional.of(partition), produceMethod(), request.build())
-                .map(response -> {
-                    if (response.hasError()) {
-                        throw Errors.ofMessage(response.getError()).exception();
-                    }
-                    onAcknowledged(attempt, partition, values, response);
-                    return response;
-                });
+        return send(partition, request.build()).map(response -> {
+            if (response.hasError()) {
+                throw Errors.ofMessage(response.getError()).exception();
+            }
+            onAcknowledged(attempt, partition, values, response);
+            return response;
+        });
     }
 
     private static RecordBatch transactional(ByteBuffer entry) {

@@ -1,15 +1,11 @@
-package io.flotilla.sim.transaction;
+package io.flotilla.sim.rpc;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.sim.client.ClientContext;
-import io.flotilla.sim.node.Node;
-import io.flotilla.sim.rpc.ApiCalls;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import io.grpc.CallOptions;
@@ -28,21 +24,21 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * One client process's calls to partition leaders and coordinators. It looks a leader up in the committed metadata, and
- * keeps it until a call fails, so it also reaches deposed leaders.
+ * One client process's calls to partition leaders and coordinators. It keeps each leader that it has looked up until a
+ * call fails, so it also reaches deposed leaders.
  */
-final class BrokerCalls {
+public final class BrokerCalls {
     private static final long TIMEOUT_NANOS = 4 * World.SECOND;
 
     private final OsProcess process;
     private final Random random;
-    private final CommittedLogs logs;
+    private final Function<PartitionId, Optional<Endpoint>> lookup;
     private final MethodDescriptor<Object, Object> apiMethod;
     private final Map<Endpoint, ManagedChannel> channels = new LinkedHashMap<>();
     private final Map<PartitionId, ManagedChannel> leaders = new TreeMap<>();
 
     /** One request, which can be sent again. Exactly one callback runs, unless the process ends. */
-    interface Call<R> {
+    public interface Call<R> {
         void send(Consumer<R> onResult, Consumer<FlotillaError> onFailure);
 
         /** Converts the response; the function throws a FlotillaException for one that holds an error. */
@@ -62,29 +58,33 @@ final class BrokerCalls {
         }
     }
 
-    BrokerCalls(ClientContext context, OsProcess process, Random random, CommittedLogs logs) {
+    public BrokerCalls(
+            Wire wire,
+            List<Endpoint> brokers,
+            OsProcess process,
+            Random random,
+            Function<PartitionId, Optional<Endpoint>> lookup) {
         this.process = process;
         this.random = random;
-        this.logs = logs;
-        this.apiMethod = context.wire().apiCalls().method();
-        context.bootstrap()
-                .forEach(broker -> channels.put(broker, context.wire().channel(process, broker)));
+        this.lookup = lookup;
+        this.apiMethod = wire.apiCalls().method();
+        brokers.forEach(broker -> channels.put(broker, wire.channel(process, broker)));
     }
 
     /** @param target the partition whose leader gets the request; any broker does if it is empty or has none */
-    <Q, R> Call<R> rpc(Optional<PartitionId> target, MethodDescriptor<Q, R> method, Q request) {
+    public <Q, R> Call<R> rpc(Optional<PartitionId> target, MethodDescriptor<Q, R> method, Q request) {
         return (onResult, onFailure) ->
                 send(target.map(this::leaderOf).orElseGet(this::anyBroker), method, request, onResult, onFailure);
     }
 
     /** As {@link #rpc}, for an API without a gRPC service. */
     @SuppressWarnings("unchecked") // the response is the result of this request
-    <R> Call<R> api(Optional<PartitionId> target, ApiCalls.BrokerRequest<R> request) {
+    public <R> Call<R> api(Optional<PartitionId> target, ApiCalls.BrokerRequest<R> request) {
         return rpc(target, apiMethod, request).map(response -> (R) response);
     }
 
     /** Makes the next calls look their leaders up again. */
-    void refresh() {
+    public void refresh() {
         leaders.clear();
     }
 
@@ -94,13 +94,7 @@ final class BrokerCalls {
 
     private ManagedChannel leaderOf(PartitionId partition) {
         return leaders.computeIfAbsent(
-                partition,
-                absent -> logs.image()
-                        .topics()
-                        .partition(partition)
-                        .filter(PartitionState::hasLeader)
-                        .map(state -> channels.get(Node.clientEndpoint(state.leader())))
-                        .orElseGet(this::anyBroker));
+                partition, absent -> lookup.apply(partition).map(channels::get).orElseGet(this::anyBroker));
     }
 
     private <Q, R> void send(
