@@ -77,7 +77,11 @@ public final class CleanedSegment {
             BatchPatch.endAt(filler, batch.lastOffset());
         } else {
             flushFiller();
-            pendingFiller = BatchView.at(BatchRewrite.filler(batch, batch.lastOffset()), 0);
+            filler = BatchView.at(BatchRewrite.filler(batch, batch.lastOffset()), 0);
+            pendingFiller = filler;
+        }
+        if (batch.lastMarkerOffset() >= 0) {
+            BatchPatch.lastMarkerOffset(filler, batch.lastMarkerOffset());
         }
     }
 

@@ -114,11 +114,6 @@ public final class CompactionState {
         return markerCleanupOffset;
     }
 
-    /** The {@link #markerCleanupOffset} for followers: this log has no transactional batch below it. Any thread. */
-    public long resolvedOffset() {
-        return Math.min(markerCleanupOffset, cleanedOffset);
-    }
-
     /** @param offset the lowest {@link #cleanedOffset} of all assigned replicas. Loop only. */
     public void advanceMarkerCleanup(long offset) {
         if (offset > markerCleanupOffset) {

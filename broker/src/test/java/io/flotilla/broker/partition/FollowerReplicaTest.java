@@ -14,6 +14,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -145,11 +146,14 @@ class FollowerReplicaTest {
         var partition = PartitionFixture.synced().follows(2, EPOCH);
         partition.receives(2, 2, TestBatches.together(TestBatches.stored(0, EPOCH, 1), open));
 
-        partition.receivesWithoutMarkers(2, 9, TestBatches.stored(2, EPOCH, 3));
+        ByteBuffer filler = BatchRewrite.filler(BatchView.at(TestBatches.stored(2, EPOCH, 3), 0), 2);
+        BatchPatch.lastMarkerOffset(BatchView.at(filler, 0), 2);
+
+        partition.receives(2, 9, filler);
         assertThat(partition.lastFetch().logEnd()).isEqualTo(1);
         assertThat(partition.log().producers().openTransactions()).isEmpty();
 
-        partition.receivesWithoutMarkers(2, 9, TestBatches.stored(1, EPOCH, 2, 3));
+        partition.receives(2, 9, TestBatches.stored(1, EPOCH, 2, 3));
         assertThat(partition.lastFetch().logEnd()).isEqualTo(3);
     }
 

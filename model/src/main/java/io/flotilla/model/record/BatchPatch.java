@@ -98,6 +98,12 @@ public final class BatchPatch {
         updateCrc(batch);
     }
 
+    /** Sets a filler's {@link BatchView#lastMarkerOffset}, which it keeps in {@code base_timestamp_ms}. */
+    public static void lastMarkerOffset(BatchView filler, long offset) {
+        LittleEndian.writeLong(filler.buffer(), filler.bodyPosition() + BatchLayout.BASE_TIMESTAMP_MS, offset);
+        updateCrc(filler);
+    }
+
     /** Sets {@code max_timestamp_ms} and recomputes {@code crc}, which the caller has checked. */
     static void maxTimestamp(BatchView batch, long timestampMs) {
         LittleEndian.writeLong(batch.buffer(), batch.bodyPosition() + BatchLayout.MAX_TIMESTAMP_MS, timestampMs);

@@ -154,6 +154,11 @@ public final class BatchView {
         return recordCount() == 0 && !isIdempotent() && !isControl();
     }
 
+    /** The offset of a transaction marker, or of the last one that a stored filler has replaced; otherwise -1. */
+    public long lastMarkerOffset() {
+        return isControl() ? baseOffset() : isFiller() ? baseTimestampMs() : -1;
+    }
+
     /** When the batch's tombstones may be deleted, milliseconds since the Unix epoch; -1 if not set. */
     public long deleteHorizonMs() {
         return (attributes() & BatchLayout.DELETE_HORIZON) == 0 ? -1 : baseTimestampMs();

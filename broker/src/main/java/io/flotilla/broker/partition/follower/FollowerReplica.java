@@ -41,6 +41,9 @@ public final class FollowerReplica implements ReplicaRole {
     /** The last response did not fit on the disk. */
     private boolean diskFull;
 
+    /** The first offset of the last open transaction that was fetched again; see {@link #mayMissMarker}. */
+    private long refetchedOffset = -1;
+
     public FollowerReplica(PartitionContext context, FollowerAssignment assignment, long highWatermark) {
         this.context = context;
         this.assignment = assignment;
@@ -152,9 +155,10 @@ public final class FollowerReplica implements ReplicaRole {
             truncated();
         } else if (step instanceof FollowerStep.Discard discarded) {
             discard(discarded.reason());
-        } else if (mayMissMarker(header)) {
+        } else if (mayMissMarker(header, batches)) {
             long end = context.log().logEnd();
-            context.log().truncateTo(firstOpenOffset());
+            refetchedOffset = firstOpenOffset();
+            context.log().truncateTo(refetchedOffset);
             context.logDeletion(context.log().logEnd(), end, "the leader may have removed their transaction's marker");
             truncated();
         } else if (batches.hasRemaining() && !context.space().acceptsFollowerAppends()) {
@@ -175,12 +179,24 @@ public final class FollowerReplica implements ReplicaRole {
     }
 
     /**
-     * Whether this log has an open transaction, and ends where the leader has removed markers. Only a log that was
-     * restored from an older copy can. It must refetch the transaction's batches, which the leader has cleaned.
+     * Whether this log has an open transaction, and the leader has removed a marker that this log lacks. That happens
+     * only to a log that was restored from an older copy. The leader's copies of the transaction's batches need no
+     * marker.
      */
-    private boolean mayMissMarker(ReplicaResponseHeader header) {
-        return context.log().logEnd() < header.markerCleanupOffset()
-                && firstOpenOffset() < context.log().logEnd();
+    private boolean mayMissMarker(ReplicaResponseHeader header, ByteBuffer batches) {
+        long end = context.log().logEnd();
+        if (end >= header.highWatermark() || firstOpenOffset() >= end || firstOpenOffset() == refetchedOffset) {
+            return false;
+        }
+        int position = batches.position();
+        while (position < batches.limit() && BatchCheck.stored(batches, position, batches.limit()) == null) {
+            BatchView batch = BatchView.at(batches, position);
+            if (batch.isFiller() && batch.lastMarkerOffset() >= end) {
+                return true;
+            }
+            position = batch.end();
+        }
+        return false;
     }
 
     /** Ignores a transaction that starts below the log start, which no truncation would remove. */

@@ -211,7 +211,7 @@ final class PendingFollowerFetches {
                 null,
                 null,
                 rest != null,
-                context.log().compaction().resolvedOffset());
+                context.log().compaction().markerCleanupOffset());
         waiting.callback().onResult(new ReplicaResponse(header, records));
         return rest;
     }

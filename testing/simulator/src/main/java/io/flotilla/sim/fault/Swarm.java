@@ -71,6 +71,7 @@ public final class Swarm {
             new Independent(LostCoordinator.OF_TRANSACTIONS, "lost transaction coordinators", 3, 40_000),
             new Independent(LostTail.COORDINATOR_RECORD, "lost transaction records", 1, 30_000),
             new Independent(LostTail.MARKER, "lost markers", 2, 30_000),
+            new Independent(DiskReplacement.OLDER_COPY, "rolled back disks", 3, 15_000),
             new Independent(new LateTransactionCalls(), "late transaction calls", 1, 10_000));
 
     private final FaultContext context;
@@ -102,6 +103,7 @@ public final class Swarm {
                         Stream.concat(INDEPENDENT.stream(), TRANSACTIONAL.stream())
                                 .map(Independent::fault))
                 .map(Fault::kind)
+                .distinct()
                 .toList();
     }
 
