@@ -125,6 +125,7 @@ public final class Broker {
     public CompletionStage<Void> stop() {
         follower.stop();
         peerClocks.stop();
+        services.shares.partitions.stop();
         groups.stop();
         transactions.stop();
         return engine.stop();
@@ -136,6 +137,7 @@ public final class Broker {
         base.channels.close();
         services.gatewayChannels.close();
         transactions.close();
+        services.shares.close();
     }
 
     public List<PartitionLoop> partitionLoops() {

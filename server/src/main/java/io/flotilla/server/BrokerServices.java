@@ -35,6 +35,7 @@ import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
+import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.gateway.rpc.GrpcTransports;
 import io.flotilla.gateway.rpc.StreamService;
 import io.flotilla.model.id.Endpoint;
@@ -64,6 +65,8 @@ final class BrokerServices {
     final PublishApi publish;
     final TransactApi transact;
     final ConsumeApi consume;
+    final ShareEngine shares;
+    final QueueApi queues;
     final List<ServerServiceDefinition> client;
     final List<ServerServiceDefinition> internal;
 
@@ -116,6 +119,8 @@ final class BrokerServices {
         this.publish = new PublishApi(gateway);
         this.transact = new TransactApi(gateway, transactions);
         this.consume = new ConsumeApi(gateway);
+        this.shares = new ShareEngine(base, coordinator, offsetsTopic, publish);
+        this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
 
         this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
         this.client = clientServices(base);
@@ -123,6 +128,7 @@ final class BrokerServices {
                 replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
                 coordinator.internal(engine.admission()),
                 transactionEngine.internal(coordinator.shards, engine.admission()),
+                shares.internal(engine.admission()),
                 new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock()).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
@@ -145,7 +151,7 @@ final class BrokerServices {
 
     private List<ServerServiceDefinition> clientServices(BrokerContext base) {
         return List.of(
-                StreamService.definition(publish, transact, consume, CLIENT, base.clock),
+                StreamService.definition(publish, transact, consume, queues, CLIENT, base.clock),
                 new LogService(clientPath, ids, base.ports.messages()).definition(),
                 AdminService.definition(admin, CLIENT, base.clock),
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),

@@ -38,6 +38,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,6 +67,7 @@ public final class GroupCore {
     private final Set<TransactionRef> ended = new LinkedHashSet<>();
 
     private final ClassicGroups classic;
+    private final Predicate<String> isShareGroup;
     private GroupContext context;
     private boolean loaded;
 
@@ -76,6 +78,13 @@ public final class GroupCore {
 
     /** @param quota shared by all cores of a broker; growth beyond it is rejected with POLICY_VIOLATION */
     public GroupCore(GroupSettings settings, List<Assignor> assignors, GroupQuota quota) {
+        this(settings, assignors, quota, group -> false);
+    }
+
+    /** @param isShareGroup selects the group ids that consumer groups cannot take */
+    public GroupCore(
+            GroupSettings settings, List<Assignor> assignors, GroupQuota quota, Predicate<String> isShareGroup) {
+        this.isShareGroup = isShareGroup;
         if (assignors.isEmpty()) {
             throw new IllegalArgumentException("at least one assignor is required");
         }
@@ -147,6 +156,7 @@ public final class GroupCore {
      */
     public Decision<Assignment> join(JoinParams join, EventTime now) {
         Optional<FlotillaError> error = GroupRequestValidation.join(join, context)
+                .or(() -> checkType(join.group(), ErrorCode.INCONSISTENT_GROUP_PROTOCOL))
                 .or(() -> MemberValidation.validateJoin(join, context, now.nanos()))
                 .or(() -> Admission.join(join, context));
         if (error.isPresent()) {
@@ -207,7 +217,10 @@ public final class GroupCore {
 
     /** Kafka's ConsumerGroupHeartbeat. Has the errors of {@link #join}. */
     public Decision<Assignment> poll(ConsumerHeartbeat heartbeat, EventTime now) {
-        return new PollingMembers(context, now).heartbeat(heartbeat);
+        Optional<FlotillaError> error = checkType(heartbeat.group(), ErrorCode.GROUP_ID_NOT_FOUND);
+        return error.isPresent()
+                ? DecisionBuilder.reject(error.get())
+                : new PollingMembers(context, now).heartbeat(heartbeat);
     }
 
     /**
@@ -218,7 +231,9 @@ public final class GroupCore {
      */
     public Decision<Optional<ClassicResponse>> joinClassic(
             String group, ClassicJoin join, long requestId, EventTime now) {
-        Optional<FlotillaError> error = GroupRequestValidation.group(group).or(() -> classic.validate(join));
+        Optional<FlotillaError> error = GroupRequestValidation.group(group)
+                .or(() -> classic.validate(join))
+                .or(() -> checkType(group, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
@@ -312,6 +327,7 @@ public final class GroupCore {
                 .or(() -> transaction == null
                         ? MemberValidation.validateCommit(commit, group, now.nanos())
                         : MemberValidation.validateTransactionalCommit(commit, group, now.nanos()))
+                .or(() -> checkType(commit.group(), ErrorCode.GROUP_ID_NOT_FOUND))
                 .or(() -> usage().checkGroup(group));
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
@@ -458,7 +474,9 @@ public final class GroupCore {
         if (error.isEmpty() && known != null && known.memberCount() > 0) {
             error = Optional.of(nonEmpty(known));
         }
-        error = error.or(() -> usage().checkGroup(known)).or(() -> CommittedOffsets.overQuota(group, offsets, context));
+        error = error.or(() -> checkType(group, ErrorCode.GROUP_ID_NOT_FOUND))
+                .or(() -> usage().checkGroup(known))
+                .or(() -> CommittedOffsets.overQuota(group, offsets, context));
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
@@ -493,6 +511,18 @@ public final class GroupCore {
     /** Releases this core's share of the quota. The core must not be used afterwards. */
     public void release() {
         usage().release();
+    }
+
+    public boolean contains(String group) {
+        return context.groups().named(group) != null;
+    }
+
+    /** Rejects the id of a share group, with the error that Kafka has for the request. */
+    private Optional<FlotillaError> checkType(String group, ErrorCode code) {
+        return isShareGroup.test(group)
+                ? Optional.of(GroupRequestValidation.error(
+                        code, "group '" + group + "' is a share group; use another group id, or delete that group"))
+                : Optional.empty();
     }
 
     private GroupUsage usage() {

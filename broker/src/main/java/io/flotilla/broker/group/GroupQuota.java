@@ -72,11 +72,11 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
             }
         }
 
-        void add(long amount) {
+        public void add(long amount) {
             used += amount;
         }
 
-        Optional<FlotillaError> check(long growth) {
+        public Optional<FlotillaError> check(long growth) {
             if (growth <= 0 || used + growth <= limit) {
                 return Optional.empty();
             }

@@ -67,7 +67,9 @@ public final class Authorizer {
     }
 
     public boolean isUnrestricted(String principal) {
-        return !settings.enabled() || settings.superUsers().contains(principal(principal));
+        return !settings.enabled()
+                || principal.equals(CallContext.INTERNAL)
+                || settings.superUsers().contains(principal(principal));
     }
 
     /** Throws a retriable error while this principal's requests cannot be decided. */

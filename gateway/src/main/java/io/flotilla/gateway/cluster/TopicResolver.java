@@ -5,6 +5,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -66,6 +67,28 @@ public final class TopicResolver {
                 .thenCompose(revision -> awaitRevision
                         .apply(Math.max(1, revision), caller)
                         .thenApply(current -> require(current, revision >= 0, name, partition)));
+    }
+
+    /** As {@link #resolve(String, int, AclOperation, CallContext)}, by topic id. */
+    public CompletableFuture<TopicImage> resolve(PartitionId id, AclOperation operation, CallContext caller) {
+        Optional<TopicImage> known = image.get().topics().withId(id.topic());
+        CompletableFuture<TopicImage> topic = known.map(CompletableFuture::completedFuture)
+                .orElseGet(() -> controllerRevision
+                        .get()
+                        .thenCompose(revision -> awaitRevision
+                                .apply(Math.max(1, revision), caller)
+                                .thenApply(current -> current.topics()
+                                        .withId(id.topic())
+                                        .orElseThrow(() -> revision < 0
+                                                ? error(
+                                                        ErrorCode.LEADER_NOT_AVAILABLE,
+                                                        "this broker does not know the topic,"
+                                                                + " and cannot reach the controller; retry later")
+                                                : error(
+                                                        ErrorCode.UNKNOWN_TOPIC_ID,
+                                                        "there is no topic with id " + id.topic()
+                                                                + "; it may have been deleted")))));
+        return topic.thenCompose(found -> resolve(found.name(), id.partition(), operation, caller));
     }
 
     /** Throws if the caller may not use the topic. */

@@ -7,6 +7,7 @@ import io.flotilla.gateway.consume.StreamSession;
 import io.flotilla.gateway.publish.PendingTransact;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
+import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -24,7 +25,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Serves {@link PublishApi}, {@link TransactApi} and {@link ConsumeApi} over gRPC. */
+/** Serves {@link PublishApi}, {@link TransactApi}, {@link ConsumeApi} and {@link QueueApi} over gRPC. */
 public final class StreamService {
     static final FlotillaError NO_REQUEST =
             FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, "the call has no request message; send exactly one");
@@ -32,7 +33,12 @@ public final class StreamService {
     private StreamService() {}
 
     public static ServerServiceDefinition definition(
-            PublishApi publish, TransactApi transact, ConsumeApi consume, String listener, Clock clock) {
+            PublishApi publish,
+            TransactApi transact,
+            ConsumeApi consume,
+            QueueApi queues,
+            String listener,
+            Clock clock) {
         ServiceBuilder service = new ServiceBuilder(StreamServiceGrpc.getServiceDescriptor(), listener, clock);
         for (var method : List.of(StreamServiceGrpc.getPublishMethod(), StreamServiceGrpc.getPublishStreamMethod())) {
             service.stream(
@@ -43,6 +49,8 @@ public final class StreamService {
                 StreamServiceGrpc.getTransactMethod(), (call, caller) -> new TransactCall(call, caller, transact));
         service.stream(StreamServiceGrpc.getReadMethod(), (call, caller) -> new ReadCall(call, caller, consume));
         service.stream(StreamServiceGrpc.getConsumeMethod(), (call, caller) -> new ConsumeCall(call, caller, consume));
+        service.cancellable(StreamServiceGrpc.getReceiveMethod(), queues::receive);
+        service.unary(StreamServiceGrpc.getAcknowledgeMethod(), queues::acknowledge);
         return service.build();
     }
 

@@ -15,9 +15,12 @@ public record CallContext(
     /** Principal of a caller that did not authenticate. */
     public static final String ANONYMOUS = "anonymous";
 
+    /** Principal of the broker itself. No client can have it, since theirs start with "User:". */
+    public static final String INTERNAL = "flotilla";
+
     /** The context of work that the process starts by itself. */
     public static CallContext internal(String origin) {
-        return new CallContext("flotilla", origin, "", "none", Long.MAX_VALUE, "");
+        return new CallContext(INTERNAL, origin, "", "none", Long.MAX_VALUE, "");
     }
 
     /** Whether the caller has stopped waiting. */

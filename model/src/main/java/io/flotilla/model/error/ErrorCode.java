@@ -111,7 +111,9 @@ public enum ErrorCode {
     TRANSACTIONAL_ID_NOT_FOUND(105, NOT_FOUND, false),
     TRANSACTION_ABORTABLE(120, FAILED_PRECONDITION, false),
     /** A conditional offset commit found another committed offset than it expected. Flotilla's own. */
-    OFFSET_MISMATCH(10003, FAILED_PRECONDITION, false);
+    OFFSET_MISMATCH(10003, FAILED_PRECONDITION, false),
+    INVALID_RECORD_STATE(121, FAILED_PRECONDITION, false),
+    FENCED_STATE_EPOCH(124, FAILED_PRECONDITION, false);
 
     private static final Map<Integer, ErrorCode> BY_NUMBER = new TreeMap<>();
 

@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 10);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 11);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
@@ -58,6 +58,9 @@ public record FeatureRange(int min, int max) {
      * the offsets topic holds pending offsets.
      */
     public static final int TRANSACTIONS = 10;
+
+    /** From this level on: the offsets topic holds share groups, and the metadata holds group configs. */
+    public static final int SHARE_GROUPS = 11;
 
     public FeatureRange {
         if (min < 1 || max < min) {

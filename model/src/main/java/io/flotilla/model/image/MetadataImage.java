@@ -3,6 +3,7 @@ package io.flotilla.model.image;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.security.SecurityImage;
 import java.util.List;
+import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
 /**
@@ -15,6 +16,7 @@ import org.pcollections.TreePMap;
  * @param featureLevel selects version-dependent behaviour, also when the log is replayed; 0 before bootstrap
  * @param brokerConfigs the dynamic broker configs
  * @param nextProducerId the first unallocated producer id
+ * @param groupConfigs the overrides of each group that has any, by group id
  */
 public record MetadataImage(
         String clusterId,
@@ -26,7 +28,8 @@ public record MetadataImage(
         BrokerConfigsImage brokerConfigs,
         long nextProducerId,
         RequestsImage requests,
-        SecurityImage security) {
+        SecurityImage security,
+        PMap<String, PMap<String, String>> groupConfigs) {
     private static final int DEFAULT_REPLICATION_FACTOR_MAX = 3;
 
     /** The image before bootstrap. */
@@ -40,7 +43,8 @@ public record MetadataImage(
             BrokerConfigsImage.EMPTY,
             0,
             RequestsImage.EMPTY,
-            SecurityImage.EMPTY);
+            SecurityImage.EMPTY,
+            TreePMap.empty());
 
     /** The revisions that a recovery from a lost majority skips; more than are ever used between two recoveries. */
     public static final long REVISIONS_PER_RECOVERY = 1L << 32;
@@ -77,7 +81,8 @@ public record MetadataImage(
                 brokerConfigs,
                 nextProducerId,
                 requests,
-                security);
+                security,
+                groupConfigs);
     }
 
     public MetadataImage withRevision(long newRevision) {
@@ -91,7 +96,8 @@ public record MetadataImage(
                 brokerConfigs,
                 nextProducerId,
                 requests,
-                security);
+                security,
+                groupConfigs);
     }
 
     public MetadataImage withFeatureLevel(int level) {
@@ -105,7 +111,8 @@ public record MetadataImage(
                 brokerConfigs,
                 nextProducerId,
                 requests,
-                security);
+                security,
+                groupConfigs);
     }
 
     public MetadataImage withBrokers(BrokersImage newBrokers) {
@@ -119,7 +126,8 @@ public record MetadataImage(
                 brokerConfigs,
                 nextProducerId,
                 requests,
-                security);
+                security,
+                groupConfigs);
     }
 
     public MetadataImage withTopics(TopicsImage newTopics) {
@@ -133,7 +141,8 @@ public record MetadataImage(
                 brokerConfigs,
                 nextProducerId,
                 requests,
-                security);
+                security,
+                groupConfigs);
     }
 
     /** Whether the name is reserved for an internal topic at this image's feature level. */
@@ -148,7 +157,17 @@ public record MetadataImage(
 
     public MetadataImage withNextProducerId(long id) {
         return new MetadataImage(
-                clusterId, historyId, revision, featureLevel, brokers, topics, brokerConfigs, id, requests, security);
+                clusterId,
+                historyId,
+                revision,
+                featureLevel,
+                brokers,
+                topics,
+                brokerConfigs,
+                id,
+                requests,
+                security,
+                groupConfigs);
     }
 
     public MetadataImage withRequests(RequestsImage newRequests) {
@@ -162,7 +181,8 @@ public record MetadataImage(
                 brokerConfigs,
                 nextProducerId,
                 newRequests,
-                security);
+                security,
+                groupConfigs);
     }
 
     public MetadataImage withSecurity(SecurityImage newSecurity) {
@@ -176,7 +196,8 @@ public record MetadataImage(
                 brokerConfigs,
                 nextProducerId,
                 requests,
-                newSecurity);
+                newSecurity,
+                groupConfigs);
     }
 
     public MetadataImage withBrokerConfigs(BrokerConfigsImage newConfigs) {
@@ -190,7 +211,14 @@ public record MetadataImage(
                 newConfigs,
                 nextProducerId,
                 requests,
-                security);
+                security,
+                groupConfigs);
+    }
+
+    /** The group's settings with defaults filled in. */
+    public ShareGroupConfig shareGroupConfig(String group) {
+        PMap<String, String> overrides = groupConfigs.get(group);
+        return overrides == null ? ShareGroupConfig.DEFAULT : ShareGroupConfig.of(overrides);
     }
 
     private TopicsImage topicsUnder(int level, BrokerConfigsImage configs) {

@@ -30,6 +30,7 @@ final class PurityRules {
             "io.flotilla.quorum.liveness",
             "io.flotilla.broker.isr",
             "io.flotilla.broker.group",
+            "io.flotilla.broker.share",
             "io.flotilla.broker.transaction");
 
     private static final Set<String> JAVA_BASE = Set.of(
@@ -132,6 +133,7 @@ final class PurityRules {
         return Stream.of(
                                 "io.flotilla.quorum.command",
                                 "io.flotilla.broker.group",
+                                "io.flotilla.broker.share",
                                 "io.flotilla.broker.transaction",
                                 "io.flotilla.model.wire")
                         .anyMatch(root -> isUnder(root, origin))

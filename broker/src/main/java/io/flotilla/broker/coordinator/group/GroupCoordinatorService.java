@@ -26,6 +26,8 @@ import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.partition.request.TransactionClient;
+import io.flotilla.broker.share.ShareDecision;
+import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.broker.transaction.Enlistment;
 import io.flotilla.broker.transaction.OpenWrites;
 import io.flotilla.broker.transaction.Participants;
@@ -66,7 +68,11 @@ public final class GroupCoordinatorService implements MetadataListener {
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 () -> new GroupStateMachine(
-                        new GroupCore(settings, assignors, quota), ports.clock(), this::topicsOf, this::resolve),
+                        isShareGroup -> new GroupCore(settings, assignors, quota, isShareGroup),
+                        quota,
+                        ports.clock(),
+                        this::topicsOf,
+                        this::resolve),
                 TopicChanges::affectGroups);
     }
 
@@ -218,6 +224,12 @@ public final class GroupCoordinatorService implements MetadataListener {
     public <R> void submit(
             String group, BiFunction<GroupCore, EventTime, Decision<R>> operation, ResultCallback<R> callback) {
         runtime.submit(group, groups -> groups.run(operation), callback);
+    }
+
+    /** Like {@link #submit}, for a share group. */
+    public <R> void submitShare(
+            String group, BiFunction<ShareGroups, EventTime, ShareDecision<R>> operation, ResultCallback<R> callback) {
+        runtime.submit(group, groups -> groups.runShare(operation), callback);
     }
 
     /** Like {@link #submit}, for a JoinGroup or SyncGroup request, which a later operation may complete. */

@@ -5,21 +5,27 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
 import io.flotilla.broker.group.Decision;
 import io.flotilla.broker.group.EventTime;
 import io.flotilla.broker.group.GroupCore;
+import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupTopics;
 import io.flotilla.broker.group.request.ListedGroup;
 import io.flotilla.broker.group.request.MemberStreamId;
 import io.flotilla.broker.group.request.TransactionRef;
+import io.flotilla.broker.share.ShareDecision;
+import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.time.Clock;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +43,7 @@ final class GroupStateMachine implements CoordinatorStateMachine {
     private static final long RESOLVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final GroupCore core;
+    private final ShareGroups shares;
     private final Clock clock;
     private final Function<MetadataImage, GroupTopics> topics;
 
@@ -46,21 +53,42 @@ final class GroupStateMachine implements CoordinatorStateMachine {
 
     private long nextScanNanos;
 
-    /** @param resolver asks the coordinator about a transaction whose offsets have been pending for a whole interval */
+    /**
+     * @param cores creates the consumer groups' core, given the test for a share group's id
+     * @param resolver asks the coordinator about a transaction whose offsets have been pending for a whole interval
+     */
     GroupStateMachine(
-            GroupCore core,
+            Function<Predicate<String>, GroupCore> cores,
+            GroupQuota quota,
             Clock clock,
             Function<MetadataImage, GroupTopics> topics,
             BiConsumer<String, TransactionRef> resolver) {
         this.resolver = resolver;
         this.nextScanNanos = clock.nanos();
-        this.core = core;
+        this.shares = new ShareGroups(quota, this::isConsumerGroup);
+        this.core = cores.apply(shares::contains);
         this.clock = clock;
         this.topics = topics;
     }
 
     <R> CoordinatorResult<R> run(BiFunction<GroupCore, EventTime, Decision<R>> operation) {
         return toResult(operation.apply(core, now()), DELETED_ON_REQUEST);
+    }
+
+    <R> CoordinatorResult<R> runShare(BiFunction<ShareGroups, EventTime, ShareDecision<R>> operation) {
+        ShareDecision<R> decision = operation.apply(shares, now());
+        return decision.error() != null
+                ? CoordinatorResult.rejected(decision.error())
+                : CoordinatorResult.of(decision.records(), Objects.requireNonNull(decision.value()));
+    }
+
+    private boolean isConsumerGroup(String group) {
+        return core.contains(group);
+    }
+
+    private static <R> CoordinatorResult<R> plus(CoordinatorResult<R> result, List<CoordinatorRecord> more) {
+        return new CoordinatorResult<>(
+                Stream.concat(result.records().stream(), more.stream()).toList(), result.onCommitted());
     }
 
     /** Starts the member's grace period, unless its stream was already removed. Returns whether it did. */
@@ -76,16 +104,19 @@ final class GroupStateMachine implements CoordinatorStateMachine {
     @Override
     public void replay(long offset, CoordinatorRecord record) {
         core.replay(record);
+        shares.replay(record);
     }
 
     @Override
     public CoordinatorResult<?> onLoaded(MetadataImage image) {
-        return toResult(core.loaded(topics.apply(image), now()), DELETED_ON_REQUEST);
+        return plus(toResult(core.loaded(topics.apply(image), now()), DELETED_ON_REQUEST), shares.loaded(image));
     }
 
     @Override
     public CoordinatorResult<?> onMetadata(MetadataImage image) {
-        return toResult(core.topicsChanged(topics.apply(image), now()), DELETED_ON_REQUEST);
+        return plus(
+                toResult(core.topicsChanged(topics.apply(image), now()), DELETED_ON_REQUEST),
+                shares.topicsChanged(image));
     }
 
     @Override
@@ -109,6 +140,7 @@ final class GroupStateMachine implements CoordinatorStateMachine {
     @Override
     public void onUnloaded(FlotillaError reason) {
         core.release();
+        shares.release();
         streams.endAll(reason);
         parked.failAll(reason);
     }

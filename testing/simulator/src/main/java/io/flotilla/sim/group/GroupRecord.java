@@ -89,7 +89,8 @@ sealed interface GroupRecord {
                         value.getOffset().getOffset(),
                         author(value.getOffset().getMetadata()),
                         value.getOffset().getMetadata().endsWith(LATE)));
-            case TARGET, CLASSIC, PENDING, KIND_NOT_SET -> Optional.empty();
+            case TARGET, CLASSIC, PENDING, SHARE_GROUP, SHARE_HEAD, SHARE_PAGE, SHARE_EPOCH, KIND_NOT_SET ->
+                Optional.empty();
         };
     }
 

@@ -1,0 +1,93 @@
+package io.flotilla.broker.peer;
+
+import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.internal.v1.ShareServiceGrpc;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Sends share requests over gRPC, and passes those for this broker straight to its handler. Does not own the channels.
+ *
+ * @param timers times out local calls
+ */
+public record GrpcSharePeers(
+        int self,
+        Function<ShareRequest, CompletableFuture<ShareResponse>> local,
+        ControlLoop timers,
+        GrpcChannels channels,
+        Supplier<MetadataImage> image)
+        implements SharePeers {
+
+    @Override
+    public CompletableFuture<ShareResponse> call(int brokerId, ShareRequest.Builder request, long timeoutMs) {
+        MetadataImage now = image.get();
+        ShareRequest message = request.setClusterId(now.clusterId()).build();
+        if (brokerId == self) {
+            return callLocal(message, timeoutMs);
+        }
+        return now.brokers()
+                .internalEndpoint(brokerId)
+                .map(endpoint -> callRemote(endpoint, message, timeoutMs))
+                .orElseGet(() -> CompletableFuture.failedFuture(FlotillaError.notApplied(
+                                ErrorCode.LEADER_NOT_AVAILABLE, "the partition has no leader at the moment")
+                        .exception()));
+    }
+
+    private CompletableFuture<ShareResponse> callLocal(ShareRequest request, long timeoutMs) {
+        CompletableFuture<ShareResponse> response = local.apply(request);
+        ControlLoop.Timer timer = timers.after(
+                TimeUnit.MILLISECONDS.toNanos(timeoutMs),
+                () -> response.completeExceptionally(
+                        FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "no response within " + timeoutMs + " ms")
+                                .exception()));
+        var unused = response.whenComplete((done, failure) -> timer.cancel());
+        return response;
+    }
+
+    private CompletableFuture<ShareResponse> callRemote(Endpoint endpoint, ShareRequest request, long timeoutMs) {
+        var response = new CompletableFuture<ShareResponse>();
+        ManagedChannel channel = channels.to(endpoint);
+        // In the root context, so that the end of the client call that this thread is serving does not cancel it.
+        io.grpc.Context.ROOT.run(() -> {
+            var call = channel.newCall(
+                    ShareServiceGrpc.getShareMethod(),
+                    CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS));
+            ClientCalls.asyncUnaryCall(call, request, new StreamObserver<>() {
+                @Override
+                public void onNext(ShareResponse value) {
+                    response.complete(value);
+                }
+
+                @Override
+                public void onError(Throwable failure) {
+                    channels.failed(endpoint, channel, failure);
+                    response.completeExceptionally(
+                            StatusErrors.ofFailure(failure).exception());
+                }
+
+                @Override
+                public void onCompleted() {}
+            });
+            var unused = response.whenComplete((done, failure) -> {
+                if (response.isCancelled()) {
+                    call.cancel("the caller has stopped waiting", null);
+                }
+            });
+        });
+        return response;
+    }
+}

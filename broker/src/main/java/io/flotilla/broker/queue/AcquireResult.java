@@ -1,0 +1,20 @@
+package io.flotilla.broker.queue;
+
+import io.flotilla.broker.share.Acquisition;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of a request for records.
+ *
+ * @param locked the records, all of one partition; null if there were none, or the request only waited
+ * @param found whether a partition had records
+ * @param errors of the partitions that failed before that
+ */
+public record AcquireResult(@Nullable Locked locked, boolean found, Map<PartitionId, FlotillaError> errors) {
+
+    /** Records that the caller must deliver, or else {@link io.flotilla.broker.share.LockAction#UNDO undo}. */
+    public record Locked(String topic, PartitionId partition, Acquisition acquisition, ShareLogReader reader) {}
+}

@@ -1,0 +1,305 @@
+package io.flotilla.broker.queue;
+
+import com.google.common.math.LongMath;
+import com.google.protobuf.ByteString;
+import io.flotilla.broker.log.segment.CorruptLogException;
+import io.flotilla.broker.log.segment.DecompressionLimit;
+import io.flotilla.broker.log.segment.LogSlice;
+import io.flotilla.broker.log.segment.LogTruncatedException;
+import io.flotilla.broker.log.segment.LogView;
+import io.flotilla.broker.log.segment.TimestampedOffset;
+import io.flotilla.broker.partition.request.CommittedLog;
+import io.flotilla.broker.share.ScannedRecord;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.record.BatchCheck;
+import io.flotilla.model.record.BatchDefect;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.CorruptBatchException;
+import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.record.RecordReader;
+import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.Header;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a partition's committed records for a share group, without markers and, under read_committed, without aborted
+ * records. Its methods block, so call them through {@link #async}.
+ */
+public record ShareLogReader(CommittedLog log, boolean readCommitted) {
+
+    private static final int SLICE_BYTES_MAX = 1 << 20;
+
+    /** A record with more headers would take too much heap once they are objects. */
+    private static final int HEADERS_MAX = 10_000;
+
+    /** An upper bound on what a response adds to a record, besides the topic name, and to each of its headers. */
+    private static final int RECORD_OVERHEAD_BYTES = 128;
+
+    private static final int HEADER_OVERHEAD_BYTES = 8;
+
+    /** @param end the offset after the scanned ones */
+    public record Scan(List<ScannedRecord> records, long end, int leaderEpoch) {}
+
+    /**
+     * The outcome for the leading offsets of a read; any others did not fit.
+     *
+     * @param missing compacted away, or not visible
+     */
+    public record Read(List<ConsumedRecord.Builder> records, List<Long> missing, List<Long> tooLarge) {
+
+        public int offsets() {
+            return records.size() + missing.size() + tooLarge.size();
+        }
+    }
+
+    /** Runs a read on the executor. Fails with a retriable FlotillaException if the log has changed or is corrupt. */
+    public static <T> CompletableFuture<T> async(Executor readers, Supplier<T> read) {
+        try {
+            return CompletableFuture.supplyAsync(
+                    () -> {
+                        try {
+                            return read.get();
+                        } catch (LogTruncatedException
+                                | CorruptLogException
+                                | CorruptBatchException
+                                | DiskException e) {
+                            throw unreadable(e.getMessage());
+                        }
+                    },
+                    readers);
+        } catch (RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(unreadable("the broker is shutting down"));
+        }
+    }
+
+    private static FlotillaException unreadable(@Nullable String cause) {
+        return FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "the log could not be read: " + cause)
+                .exception();
+    }
+
+    public long readableEnd() {
+        return log.readableEnd(readCommitted);
+    }
+
+    /** Where a new share partition starts; see {@link ShareGroupConfig#offsetReset}. */
+    long initialOffset(String reset, long nowMs) {
+        if (reset.equals("earliest")) {
+            return log.view().logStart();
+        } else if (reset.equals("latest")) {
+            return readableEnd();
+        }
+        long sinceMs =
+                nowMs - Duration.parse(reset.substring(reset.indexOf(':') + 1)).toMillis();
+        return log.view()
+                .findByTimestamp(Math.max(0, sinceMs), readableEnd())
+                .map(TimestampedOffset::offset)
+                .orElse(readableEnd());
+    }
+
+    /** Scans up to {@code limit} records, at least 1, from an offset below the readable end. */
+    public Scan scan(long from, int limit, ShareGroupConfig config, long nowMs) {
+        List<ScannedRecord> records = new ArrayList<>();
+        long end = from;
+        int leaderEpoch = 0;
+        for (Batch next : batches(from, SLICE_BYTES_MAX)) {
+            BatchView batch = next.view();
+            leaderEpoch = batch.leaderEpoch();
+            if (next.visible()) {
+                scanBatch(batch, from, limit, config, nowMs, records);
+            }
+            if (records.size() == limit) {
+                return new Scan(records, records.get(limit - 1).offset() + 1, leaderEpoch);
+            }
+            end = batch.nextOffset();
+        }
+        return new Scan(records, end, leaderEpoch);
+    }
+
+    /** Decompresses only if the header does not tell the offsets, keys and due times that the group needs. */
+    private static void scanBatch(
+            BatchView batch, long from, int limit, ShareGroupConfig config, long nowMs, List<ScannedRecord> target) {
+        int sizeBytes = batch.uncompressedSize() / batch.recordCount();
+        long lastDueMs = dueMs(batch, batch.maxTimestampMs(), config);
+        if (!config.orderedByKey() && lastDueMs <= nowMs && batch.recordCount() == batch.lastOffsetDelta() + 1) {
+            for (long offset = Math.max(from, batch.baseOffset());
+                    offset < batch.nextOffset() && target.size() < limit;
+                    offset++) {
+                target.add(new ScannedRecord(
+                        offset,
+                        batch.baseOffset(),
+                        batch.appendTimeMs(),
+                        lastDueMs,
+                        ScannedRecord.UNORDERED,
+                        sizeBytes));
+            }
+            return;
+        }
+        DecompressionLimit.run(batch, () -> {
+            RecordReader record = RecordReader.of(batch);
+            while (target.size() < limit && record.next()) {
+                ByteBuffer key = config.orderedByKey() ? record.key() : null;
+                if (record.offset() >= from) {
+                    target.add(new ScannedRecord(
+                            record.offset(),
+                            batch.baseOffset(),
+                            batch.appendTimeMs(),
+                            dueMs(batch, record.timestampMs(), config),
+                            key == null ? ScannedRecord.UNORDERED : ScannedRecord.hash(key),
+                            sizeBytes));
+                }
+            }
+            return target;
+        });
+    }
+
+    private static long dueMs(BatchView batch, long timestampMs, ShareGroupConfig config) {
+        return config.delayMs() < 0
+                ? 0
+                : LongMath.saturatedAdd(timestampMs < 0 ? batch.appendTimeMs() : timestampMs, config.delayMs());
+    }
+
+    /**
+     * Reads the records at ascending offsets, up to 1 MiB or one record. They lack their topic and partition.
+     *
+     * @param expectedBytes the expected size of a record
+     * @param bytesMax limits each record and their total, as parts of a response
+     */
+    public Read read(List<Long> offsets, String topic, int expectedBytes, int bytesMax) {
+        var collector = new Collector(offsets, RECORD_OVERHEAD_BYTES + topic.length(), bytesMax);
+        while (collector.wanted() != Long.MAX_VALUE) {
+            long sliceBytes =
+                    Math.min(SLICE_BYTES_MAX, (long) collector.consecutive() * (expectedBytes + RECORD_OVERHEAD_BYTES));
+            for (Batch next : batches(collector.wanted(), (int) sliceBytes)) {
+                BatchView batch = next.view();
+                if (next.visible() && collector.wanted() < batch.nextOffset()) {
+                    DecompressionLimit.run(batch, () -> collector.addAll(RecordReader.of(batch)));
+                }
+                collector.skipTo(batch.nextOffset());
+            }
+        }
+        return collector.read;
+    }
+
+    private static final class Collector {
+        final Read read = new Read(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        private final List<Long> offsets;
+        private final int overheadBytes;
+        private final int bytesMax;
+        private long bytes;
+        private boolean full;
+
+        Collector(List<Long> offsets, int overheadBytes, int bytesMax) {
+            this.offsets = offsets;
+            this.overheadBytes = overheadBytes;
+            this.bytesMax = bytesMax;
+        }
+
+        /** The next offset to read; Long.MAX_VALUE at the end. */
+        long wanted() {
+            return full || read.offsets() == offsets.size() ? Long.MAX_VALUE : offsets.get(read.offsets());
+        }
+
+        int consecutive() {
+            int count = 1;
+            while (read.offsets() + count < offsets.size() && offsets.get(read.offsets() + count) == wanted() + count) {
+                count++;
+            }
+            return count;
+        }
+
+        void skipTo(long offset) {
+            while (wanted() < offset) {
+                read.missing().add(wanted());
+            }
+        }
+
+        Read addAll(RecordReader record) {
+            while (wanted() != Long.MAX_VALUE && record.next()) {
+                skipTo(record.offset());
+                if (record.offset() == wanted()) {
+                    add(record);
+                }
+            }
+            return read;
+        }
+
+        private void add(RecordReader record) {
+            long size = overheadBytes + record.sizeBytes() + (long) HEADER_OVERHEAD_BYTES * record.headerCount();
+            if (size > bytesMax || record.headerCount() > HEADERS_MAX) {
+                read.tooLarge().add(record.offset());
+            } else if (bytes > 0 && bytes + size > Math.min(bytesMax, SLICE_BYTES_MAX)) {
+                full = true;
+            } else {
+                bytes += size;
+                read.records().add(copy(record));
+            }
+        }
+    }
+
+    private static ConsumedRecord.Builder copy(RecordReader from) {
+        var record = ConsumedRecord.newBuilder().setOffset(from.offset()).setTimestampMs(from.timestampMs());
+        copy(from.key(), record::setKey);
+        copy(from.value(), record::setValue);
+        for (RecordHeader stored : from.headers()) {
+            Header.Builder header = Header.newBuilder().setKey(stored.key());
+            copy(stored.value(), header::setValue);
+            record.addHeaders(header);
+        }
+        return record;
+    }
+
+    private static void copy(@Nullable ByteBuffer bytes, Consumer<ByteString> field) {
+        if (bytes != null) {
+            field.accept(ByteString.copyFrom(bytes));
+        }
+    }
+
+    /** @param visible whether it has records that the group may receive */
+    private record Batch(BatchView view, boolean visible) {}
+
+    /** Verified batches, starting with the one that contains the offset. */
+    private List<Batch> batches(long from, int bytesMax) {
+        LogView view = log.view();
+        try (LogSlice slice = readCommitted
+                ? view.readCommitted(from, bytesMax, readableEnd())
+                : view.read(from, bytesMax, readableEnd())) {
+            if (slice == null || slice.isEmpty()) {
+                throw unreadable("offset " + from + " is out of range");
+            }
+            ByteBuffer bytes = slice.copy();
+            List<Batch> batches = new ArrayList<>();
+            long offset = slice.baseOffset();
+            for (int position = 0; position < bytes.limit(); ) {
+                BatchDefect defect = BatchCheck.stored(bytes, position, bytes.limit());
+                if (defect != null || BatchView.at(bytes, position).baseOffset() != offset) {
+                    throw slice.corrupt(
+                            offset,
+                            position,
+                            defect == null ? "expected a batch at offset " + offset : defect.message());
+                }
+                BatchView batch = BatchView.at(bytes, position);
+                batches.add(new Batch(
+                        batch,
+                        batch.recordCount() > 0
+                                && !batch.isControl()
+                                && !slice.aborted().contains(batch)));
+                offset = batch.nextOffset();
+                position = batch.end();
+            }
+            return batches;
+        }
+    }
+}

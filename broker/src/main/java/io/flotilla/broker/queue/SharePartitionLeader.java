@@ -1,0 +1,381 @@
+package io.flotilla.broker.queue;
+
+import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.partition.Partition;
+import io.flotilla.broker.partition.context.CommittedLogPublisher;
+import io.flotilla.broker.partition.request.CommittedLog;
+import io.flotilla.broker.share.Acquisition;
+import io.flotilla.broker.share.LockAck;
+import io.flotilla.broker.share.LockAction;
+import io.flotilla.broker.share.ShareErrors;
+import io.flotilla.broker.share.SharePartition;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.Outcome;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.ShareGroupConfig;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs one {@link SharePartition} from its load until it is fenced, idle or no longer led by this broker: scans the
+ * log, and shares the available records among the waiting requests. Loop thread only.
+ */
+final class SharePartitionLeader {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SharePartitionLeader.class);
+    private static final int WAITING_MAX = 10_000;
+
+    /** The unfinished records that a share partition may have while its leader or coordinator is out of memory. */
+    private static final int UNFINISHED_MIN = 100;
+
+    private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long NO_LOG_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long NO_LOG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    /** How long records are set aside for a woken request, whose gateway has to come back for them. */
+    private static final long WOKEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final ShareContext context;
+    private final Runnable onUnloaded;
+    private final Consumer<CommittedLogPublisher> watcher;
+
+    /** Oldest first. */
+    private final Set<AcquireRequest> waiting = new LinkedHashSet<>();
+
+    private final Set<AcquireRequest> expired = new LinkedHashSet<>();
+    private final List<Update> updates = new ArrayList<>();
+
+    private ShareGroupConfig config = ShareGroupConfig.DEFAULT;
+    private long configRevision = -1;
+    private @Nullable Running running;
+    private boolean loading;
+    private boolean scanning;
+    private int woken;
+    private long wokenUntilNanos;
+    private long lastUsedNanos;
+    private long lastLogNanos;
+    private long chargedBytes;
+    private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
+    private long timerNanos = Long.MAX_VALUE;
+
+    private record Running(SharePartition state, ShareStateWriter writer, DeadLetterWriter deadLetters) {}
+
+    /** @param operation returns what to do once its changes are durable */
+    private record Update(
+            BiFunction<SharePartition, EventTime, Runnable> operation, Consumer<FlotillaError> onFailure) {}
+
+    SharePartitionLeader(
+            SharePorts ports,
+            ControlLoop loop,
+            String group,
+            String topic,
+            Partition partition,
+            int leaderEpoch,
+            Runnable onUnloaded) {
+        this.context = new ShareContext(ports, loop, group, topic, partition, leaderEpoch, this::advance);
+        this.onUnloaded = onUnloaded;
+        this.watcher = changed -> loop.execute(context::wake);
+        this.lastLogNanos = ports.clock().nanos();
+    }
+
+    PartitionId id() {
+        return context.id;
+    }
+
+    boolean runsOn(Partition partition, int leaderEpoch) {
+        return context.partition.equals(partition) && context.leaderEpoch == leaderEpoch;
+    }
+
+    // ---- requests ------------------------------------------------------------------------------------------------
+
+    void add(AcquireRequest request) {
+        if (waiting.size() >= WAITING_MAX) {
+            request.onFailure(
+                    id(),
+                    FlotillaError.notApplied(
+                            ErrorCode.OVERLOADED,
+                            WAITING_MAX + " requests are waiting for " + context + "; retry later"));
+            return;
+        }
+        woken = Math.max(0, woken - Math.min(1, request.params.recordsMax()));
+        waiting.add(request);
+        advance();
+    }
+
+    void remove(AcquireRequest request) {
+        waiting.remove(request);
+        expired.remove(request);
+    }
+
+    void onExpired(AcquireRequest request) {
+        expired.add(request);
+        context.wake();
+    }
+
+    /** See {@link SharePartitionManager#update}. */
+    <R> void update(BiFunction<SharePartition, EventTime, R> operation, CompletableFuture<R> result) {
+        lastUsedNanos = context.ports.clock().nanos();
+        updates.add(new Update(
+                (state, now) -> {
+                    R value = operation.apply(state, now);
+                    return () -> result.complete(value);
+                },
+                error -> result.completeExceptionally(error.exception())));
+        context.wake();
+    }
+
+    // ---- the event loop ------------------------------------------------------------------------------------------
+
+    private void advance() {
+        EventTime now = context.now();
+        if (!waiting.isEmpty()) {
+            lastUsedNanos = now.nanos();
+            context.partition.publisher().watch(watcher); // before reading the log, so that no change is missed
+        }
+        CommittedLog log = context.log();
+        lastLogNanos = log == null ? lastLogNanos : now.nanos();
+        if (!refreshMetadata() || now.nanos() - lastLogNanos > NO_LOG_TIMEOUT_NANOS) {
+            unload(ShareErrors.unloaded("this broker no longer leads the partition"));
+        } else if (log == null) {
+            schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
+        } else if (running == null) {
+            load(new ShareLogReader(log, config.readCommitted()));
+            schedule(now, now.nanos() + TICK_NANOS);
+        } else {
+            run(running, new ShareLogReader(log, config.readCommitted()), now);
+        }
+    }
+
+    /** Returns whether the leader epoch is still current. */
+    private boolean refreshMetadata() {
+        MetadataImage image = context.ports.image().get();
+        if (image.revision() == configRevision) {
+            return true;
+        }
+        configRevision = image.revision();
+        config = image.shareGroupConfig(context.group);
+        return image.topics()
+                .partition(id())
+                .filter(state ->
+                        state.leaderEpoch() == context.leaderEpoch && state.leader() == context.ports.brokerId())
+                .isPresent();
+    }
+
+    /**
+     * Only a request for records creates a share partition. As in Kafka, a Kafka consumer's starts at the end by
+     * default.
+     */
+    private void load(ShareLogReader reader) {
+        if (loading) {
+            return;
+        }
+        loading = true;
+        String reset = waiting.stream()
+                .findFirst()
+                .map(first -> !config.offsetReset().isEmpty()
+                        ? config.offsetReset()
+                        : first.params.member() == null ? "earliest" : "latest")
+                .orElse(null);
+        context.then(ShareStateLoader.load(context, reader, reset), this::onLoaded, error -> {
+            if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
+                failUpdates(error);
+                loading = false;
+            } else {
+                unload(new FlotillaError(
+                        error.code(), error.message(), Outcome.NOT_APPLIED, Optional.empty(), error.retryAfterMs()));
+            }
+        });
+    }
+
+    private void onLoaded(ShareStateLoader.Loaded loaded) {
+        var state = new SharePartition(loaded.state(), config, context.now());
+        if (loaded.logEnd() < state.nextOffset()) {
+            LOG.warn(
+                    "Rewinding {} from offset {} to {}: the log does not have those records",
+                    context,
+                    state.nextOffset(),
+                    loaded.logEnd());
+            state.truncateTo(loaded.logEnd());
+        }
+        var writer = new ShareStateWriter(context, state, this::unload);
+        running = new Running(state, writer, new DeadLetterWriter(context, state, writer));
+        LOG.debug(
+                "Loaded {} in state epoch {}", context, loaded.state().getHead().getStateEpoch());
+    }
+
+    private void run(Running loaded, ShareLogReader reader, EventTime now) {
+        SharePartition state = loaded.state();
+        state.configure(config);
+        state.tick(now);
+        for (Update update : takeUpdates()) {
+            loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure());
+        }
+        state.advanceLogStart(reader.log().view().logStart());
+        boolean wanted = !waiting.isEmpty();
+        boolean stalled = loaded.writer().isStalled(now.nanos());
+        woken = now.nanos() < wokenUntilNanos ? woken : 0;
+        if (wanted && !stalled) {
+            serve(loaded, reader, now);
+        }
+        if (wanted && !scanning) {
+            scan(loaded, reader, now);
+        }
+        if (!scanning && !stalled) {
+            for (AcquireRequest request : List.copyOf(expired)) {
+                remove(request);
+                request.onEmpty(this);
+            }
+        }
+        loaded.deadLetters().advance(reader, config);
+        long writeNanos = loaded.writer().advance(now.nanos(), lastUsedNanos);
+        charge(state.heapBytes());
+        boolean idle = now.nanos() - lastUsedNanos > IDLE_NANOS
+                && !state.hasLocks()
+                && !state.hasDeadLetters()
+                && loaded.writer().isIdle();
+        if (idle || state.isExhausted()) {
+            unload(ShareErrors.unloaded("it has to be loaded again"));
+        } else {
+            long waitNanos = TimeUnit.MILLISECONDS.toNanos(state.nextDeadlineMs() - now.wallMs());
+            schedule(
+                    now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, woken > 0 ? WOKEN_NANOS : TICK_NANOS)));
+        }
+    }
+
+    /** Gives each request an equal share, so that a few large ones cannot take all records or locks. */
+    private void serve(Running loaded, ShareLogReader reader, EventTime now) {
+        SharePartition state = loaded.state();
+        for (AcquireRequest request :
+                state.acquirable(reader.readableEnd()) == 0 ? List.<AcquireRequest>of() : List.copyOf(waiting)) {
+            int available = state.acquirable(reader.readableEnd());
+            if (request.params.recordsMax() > 0 && available > 0) {
+                int share = Math.min(request.params.recordsMax(), Math.max(1, available / (waiting.size() + woken)));
+                Acquisition acquisition = state.acquire(request.params, share, reader.readableEnd(), now);
+                if (!acquisition.records().isEmpty()) {
+                    deliver(loaded, request, new AcquireResult.Locked(context.topic, id(), acquisition, reader));
+                }
+            } else if (available > woken) {
+                woken++;
+                wokenUntilNanos = now.nanos() + WOKEN_NANOS;
+                request.claim();
+                request.complete(null, true);
+            }
+        }
+    }
+
+    /** An ordered record waits until its lock is durable, and with it the end of its predecessor. */
+    private void deliver(Running loaded, AcquireRequest request, AcquireResult.Locked locked) {
+        request.claim();
+        Runnable respond = () -> {
+            if (!request.complete(locked, true)) {
+                locked.acquisition()
+                        .records()
+                        .forEach(record -> loaded.state()
+                                .acknowledge(
+                                        new LockAck(
+                                                record.offset(),
+                                                locked.acquisition().lockId(),
+                                                LockAction.UNDO),
+                                        context.now()));
+                context.wake();
+            }
+        };
+        if (locked.acquisition().ordered()) {
+            loaded.writer().afterCommit(respond, error -> {
+                request.onFailure(id(), error);
+                request.complete(null, false);
+            });
+        } else {
+            respond.run();
+        }
+    }
+
+    private void scan(Running loaded, ShareLogReader reader, EventTime now) {
+        SharePartition state = loaded.state();
+        boolean full = context.ports.quota().isFull() || loaded.writer().isCoordinatorFull();
+        int limit = state.scanLimit(full ? UNFINISHED_MIN : SharePartition.UNFINISHED_MAX);
+        long from = state.nextOffset();
+        if (limit > 0 && from < reader.readableEnd()) {
+            scanning = true;
+            ShareGroupConfig current = config;
+            context.then(
+                    ShareLogReader.async(
+                            context.ports.readers(), () -> reader.scan(from, limit, current, now.wallMs())),
+                    scan -> {
+                        scanning = false;
+                        state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now());
+                    },
+                    error -> {
+                        scanning = false;
+                        failRequests(error);
+                    });
+        }
+    }
+
+    private void schedule(EventTime now, long atNanos) {
+        if (atNanos < timerNanos) {
+            timer.cancel();
+            timerNanos = atNanos;
+            timer = context.loop.after(Math.max(0, atNanos - now.nanos()), () -> {
+                timerNanos = Long.MAX_VALUE;
+                context.wake();
+            });
+        }
+    }
+
+    private void charge(long bytes) {
+        context.ports.quota().add(bytes - chargedBytes);
+        chargedBytes = bytes;
+    }
+
+    // ---- unloading -----------------------------------------------------------------------------------------------
+
+    /** Discards the state, with any changes that are not durable. The next request loads it again. */
+    void unload(FlotillaError reason) {
+        if (context.isClosed()) {
+            return;
+        }
+        LOG.debug("Unloading {}: {}", context, reason);
+        context.close();
+        onUnloaded.run();
+        timer.cancel();
+        context.partition.publisher().unwatch(watcher);
+        charge(0);
+        failUpdates(reason);
+        failRequests(reason);
+        if (running != null) {
+            running.writer().close(reason);
+        }
+    }
+
+    private List<Update> takeUpdates() {
+        List<Update> taken = List.copyOf(updates);
+        updates.clear();
+        return taken;
+    }
+
+    private void failUpdates(FlotillaError error) {
+        takeUpdates().forEach(update -> update.onFailure().accept(error));
+    }
+
+    private void failRequests(FlotillaError error) {
+        for (AcquireRequest request : List.copyOf(waiting)) {
+            remove(request);
+            request.onFailure(id(), error);
+        }
+    }
+}

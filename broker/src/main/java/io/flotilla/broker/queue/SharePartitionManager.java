@@ -1,0 +1,152 @@
+package io.flotilla.broker.queue;
+
+import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.partition.Partition;
+import io.flotilla.broker.share.AcquireParams;
+import io.flotilla.broker.share.ShareErrors;
+import io.flotilla.broker.share.SharePartition;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+
+/**
+ * The share partitions that this broker leads, each loaded by its first request. All partitions of a group run on one
+ * loop. Thread-safe; never blocks. Futures complete on that loop, and their continuations must not block either.
+ */
+public final class SharePartitionManager {
+
+    private final SharePorts ports;
+    private final List<Shard> shards;
+
+    /** The groups of one loop. */
+    private record Shard(ControlLoop loop, Map<String, Group> groups) {}
+
+    private static final class Group {
+        final Map<PartitionId, SharePartitionLeader> partitions = new TreeMap<>();
+
+        /** Rotates the partition that a request tries first. */
+        int requests;
+    }
+
+    private volatile boolean stopped;
+
+    public SharePartitionManager(SharePorts ports, List<ControlLoop> loops) {
+        this.ports = ports;
+        this.shards =
+                loops.stream().map(loop -> new Shard(loop, new TreeMap<>())).toList();
+    }
+
+    /**
+     * Locks records of one of the partitions. Never fails: errors are in the result. Cancel it to stop waiting.
+     *
+     * @param partitions without duplicates
+     */
+    public CompletableFuture<AcquireResult> acquire(
+            String group, List<PartitionId> partitions, AcquireParams params, int waitMs) {
+        Shard shard = shardOf(group);
+        var result = new CompletableFuture<AcquireResult>();
+        shard.loop().execute(() -> {
+            var request = new AcquireRequest(params, shard.loop(), result);
+            Group known = shard.groups().get(group);
+            int first = known == null || params.recordsMax() == 0 ? 0 : known.requests++;
+            for (int i = 0; i < partitions.size() && !request.isServed(); i++) {
+                PartitionId id = partitions.get(Math.floorMod(first + i, partitions.size()));
+                withLeader(shard, group, id, request::waitAt, error -> request.onFailure(id, error));
+            }
+            request.start(TimeUnit.MILLISECONDS.toNanos(waitMs));
+        });
+        return result;
+    }
+
+    /**
+     * Runs an operation on an existing share partition, and completes once the state that it saw is durable. Fails with
+     * a FlotillaException.
+     */
+    public <R> CompletableFuture<R> update(
+            String group, PartitionId id, BiFunction<SharePartition, EventTime, R> operation) {
+        Shard shard = shardOf(group);
+        var result = new CompletableFuture<R>();
+        shard.loop()
+                .execute(() -> withLeader(
+                        shard,
+                        group,
+                        id,
+                        leader -> leader.update(operation, result),
+                        error -> result.completeExceptionally(error.exception())));
+        return result;
+    }
+
+    /** Discards a group's state, after its coordinator has reset or deleted it. Otherwise the next write finds out. */
+    public void unload(String group) {
+        Shard shard = shardOf(group);
+        shard.loop()
+                .execute(() -> Optional.ofNullable(shard.groups().get(group))
+                        .ifPresent(known -> unloadAll(known, "the group was reset or deleted")));
+    }
+
+    /** Fails all requests. */
+    public void stop() {
+        stopped = true;
+        shards.forEach(shard -> shard.loop()
+                .execute(() -> List.copyOf(shard.groups().values())
+                        .forEach(group -> unloadAll(group, "it is shutting down"))));
+    }
+
+    private static void unloadAll(Group group, String cause) {
+        List.copyOf(group.partitions.values()).forEach(leader -> leader.unload(ShareErrors.unloaded(cause)));
+    }
+
+    private Shard shardOf(String group) {
+        return shards.get(Math.floorMod(group.hashCode(), shards.size()));
+    }
+
+    private void withLeader(
+            Shard shard,
+            String group,
+            PartitionId id,
+            Consumer<SharePartitionLeader> action,
+            Consumer<FlotillaError> onFailure) {
+        TopicImage topic = ports.image().get().topics().withId(id.topic()).orElse(null);
+        PartitionState state =
+                topic == null ? null : topic.partition(id.partition()).orElse(null);
+        Partition partition = ports.partitions().apply(id).orElse(null);
+        if (topic == null || state == null) {
+            onFailure.accept(FlotillaError.notApplied(
+                    topic == null ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                    "this broker does not know partition " + id));
+            return;
+        } else if (state.leader() != ports.brokerId() || partition == null || stopped) {
+            onFailure.accept(ShareErrors.unloaded("it does not lead " + topic.name() + "-" + id.partition()));
+            return;
+        }
+        SharePartitionLeader leader = shard.groups().containsKey(group)
+                ? shard.groups().get(group).partitions.get(id)
+                : null;
+        if (leader == null || !leader.runsOn(partition, state.leaderEpoch())) {
+            if (leader != null) {
+                leader.unload(ShareErrors.unloaded("the leader epoch has changed"));
+            }
+            Group known = shard.groups().computeIfAbsent(group, name -> new Group());
+            leader = new SharePartitionLeader(
+                    ports, shard.loop(), group, topic.name(), partition, state.leaderEpoch(), () -> {
+                        known.partitions.remove(id);
+                        if (known.partitions.isEmpty()) {
+                            shard.groups().remove(group);
+                        }
+                    });
+            known.partitions.put(id, leader);
+        }
+        action.accept(leader);
+    }
+}

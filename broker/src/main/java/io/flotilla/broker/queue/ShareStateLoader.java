@@ -1,0 +1,66 @@
+package io.flotilla.broker.queue;
+
+import io.flotilla.broker.isr.EpochEnd;
+import io.flotilla.broker.partition.request.EpochEndParams;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.proto.internal.v1.LoadShareState;
+import io.flotilla.proto.internal.v1.LoadedShareState;
+import io.flotilla.proto.internal.v1.ShareProgress;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Loads a share partition from its group's coordinator, and checks it against the local log. */
+final class ShareStateLoader {
+
+    private ShareStateLoader() {}
+
+    /** @param logEnd the records that the last leader scanned from this offset on are not in the log */
+    record Loaded(LoadedShareState state, long logEnd) {}
+
+    /** @param offsetReset where to start if there is no state; null to fail then */
+    static CompletableFuture<Loaded> load(ShareContext context, ShareLogReader reader, @Nullable String offsetReset) {
+        var request = LoadShareState.newBuilder()
+                .setPartition(ShareGroups.message(context.id))
+                .setLeaderEpoch(context.leaderEpoch);
+        long nowMs = context.ports.clock().wallMs();
+        return ShareLogReader.async(
+                        context.ports.readers(),
+                        () -> offsetReset == null
+                                ? request
+                                : request.setInitialOffset(reader.initialOffset(offsetReset, nowMs)))
+                .thenCompose(load ->
+                        context.ports.coordinator().apply(context.request().setLoad(load)))
+                .thenCompose(response -> logEnd(
+                                context, response.getLoaded().getHead().getProgress())
+                        .thenApply(end -> new Loaded(response.getLoaded(), end)));
+    }
+
+    /** After an unclean election, new records may already have taken the lost offsets. Their leader epoch shows it. */
+    private static CompletableFuture<Long> logEnd(ShareContext context, ShareProgress progress) {
+        var end = new CompletableFuture<Long>();
+        Consumer<FlotillaError> onFailure = error -> end.completeExceptionally(error.exception());
+        context.partition.findBounds(
+                context.leaderEpoch,
+                ResultCallback.of(
+                        bounds -> {
+                            if (!progress.hasScannedEpoch() || progress.getScannedEpoch() >= context.leaderEpoch) {
+                                end.complete(bounds.logEnd());
+                            } else {
+                                context.partition.findEpochEnd(
+                                        new EpochEndParams(
+                                                context.leaderEpoch, progress.getScannedEpoch(), Long.MAX_VALUE),
+                                        ResultCallback.of(
+                                                found -> end.complete(
+                                                        found.end().epoch() == EpochEnd.NO_EPOCH
+                                                                ? bounds.logStart()
+                                                                : found.end().endOffset()),
+                                                onFailure));
+                            }
+                        },
+                        onFailure));
+        return end;
+    }
+}

@@ -1,0 +1,246 @@
+package io.flotilla.broker.share;
+
+import io.flotilla.broker.group.GroupQuota;
+import io.flotilla.broker.group.GroupRequestValidation;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.LoadShareState;
+import io.flotilla.proto.internal.v1.LoadedShareState;
+import io.flotilla.proto.internal.v1.ShareHead;
+import io.flotilla.proto.internal.v1.SharePage;
+import io.flotilla.proto.internal.v1.SharePartitionId;
+import io.flotilla.proto.internal.v1.ShareProgress;
+import io.flotilla.proto.internal.v1.WriteShareState;
+import io.flotilla.proto.internal.v1.WrittenShareState;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The coordinator's state machine for the share groups of one offsets partition. It stores what partition leaders
+ * write, and fences all but the latest load of each share partition. Call {@link #replay} for every record of the log,
+ * then {@link #loaded}, then pass requests, and finally {@link #release}. One thread.
+ */
+public final class ShareGroups {
+
+    private final ShareGroupStore store;
+    private final GroupQuota quota;
+    private final Predicate<String> isConsumerGroup;
+    private MetadataImage image = MetadataImage.EMPTY;
+
+    /** @param quota shared with the consumer groups; share partitions count as offsets */
+    public ShareGroups(GroupQuota quota, Predicate<String> isConsumerGroup) {
+        this.store = new ShareGroupStore(quota);
+        this.quota = quota;
+        this.isConsumerGroup = isConsumerGroup;
+    }
+
+    public void replay(CoordinatorRecord record) {
+        store.replay(record);
+    }
+
+    /** Ends the replay. Deletes the pages that an interrupted reset or deletion has left. */
+    public List<CoordinatorRecord> loaded(MetadataImage metadata) {
+        forEachPartition((group, id) -> {
+            StoredSharePartition partition = Objects.requireNonNull(store.get(group, id));
+            for (SharePage page : partition.decodePages()) {
+                if (partition.head == null || page.getBaseEpoch() != partition.head.getBaseEpoch()) {
+                    store.writePage(group, id, page.getNumber(), null);
+                }
+            }
+        });
+        return topicsChanged(metadata);
+    }
+
+    /** Deletes the state of deleted topics. */
+    public List<CoordinatorRecord> topicsChanged(MetadataImage metadata) {
+        image = metadata;
+        forEachPartition((group, id) -> {
+            if (image.topics().withId(id.topic()).isEmpty()) {
+                replace(group, id, null);
+            }
+        });
+        return store.takeWritten();
+    }
+
+    private void forEachPartition(BiConsumer<String, PartitionId> action) {
+        store.groups.forEach(
+                (group, partitions) -> List.copyOf(partitions.keySet()).forEach(id -> action.accept(group, id)));
+    }
+
+    public boolean contains(String group) {
+        return store.groups.containsKey(group);
+    }
+
+    // ---- partition leaders ---------------------------------------------------------------------------------------
+
+    /** Starts a new state epoch, and creates the group and the share partition if the request has an initial offset. */
+    public ShareDecision<LoadedShareState> load(String group, LoadShareState request) {
+        PartitionId id = partitionId(request.getPartition());
+        StoredSharePartition stored = store.get(group, id);
+        ShareHead.Builder head;
+        if (stored != null && stored.head != null) {
+            if (request.getLeaderEpoch() < stored.head.getLeaderEpoch()) {
+                return reject(ShareErrors.unloaded("leader epoch " + stored.head.getLeaderEpoch() + " has loaded it"));
+            }
+            head = stored.head.toBuilder().setStateEpoch(store.nextEpoch()).setWriteNumber(0);
+        } else {
+            Optional<FlotillaError> error = request.hasInitialOffset()
+                    ? checkNew(group, List.of(id))
+                    : Optional.of(ShareErrors.notFound(group));
+            if (error.isPresent()) {
+                return reject(error.get());
+            }
+            head = newHead(group, id, wasAddedLater(group, id) ? 0 : request.getInitialOffset());
+        }
+        store.writeHead(group, id, head.setLeaderEpoch(request.getLeaderEpoch()));
+        return accept(LoadedShareState.newBuilder()
+                .setHead(head)
+                .addAllPages(stored == null ? List.of() : stored.decodePages())
+                .build());
+    }
+
+    /** Never rejected for lack of memory, since acknowledgements are what frees it. */
+    public ShareDecision<WrittenShareState> write(String group, WriteShareState request) {
+        PartitionId id = partitionId(request.getPartition());
+        StoredSharePartition stored = store.get(group, id);
+        ShareHead head = stored == null ? null : stored.head;
+        if (stored == null
+                || head == null
+                || request.getStateEpoch() != head.getStateEpoch()
+                || request.getNumber() > head.getWriteNumber() + 1) {
+            return reject(FlotillaError.notApplied(
+                    ErrorCode.FENCED_STATE_EPOCH, "the share partition was loaded again, reset or deleted"));
+        }
+        if (request.getNumber() > head.getWriteNumber()) {
+            store.writeHead(
+                    group,
+                    id,
+                    head.toBuilder().setWriteNumber(request.getNumber()).setProgress(request.getProgress()));
+            for (SharePage page : request.getPagesList()) {
+                if (page.getRunsCount() > 0) {
+                    store.writePage(
+                            group, id, page.getNumber(), page.toBuilder().setBaseEpoch(head.getBaseEpoch()));
+                } else if (stored.pages.containsKey(page.getNumber())) {
+                    store.writePage(group, id, page.getNumber(), null);
+                }
+            }
+        }
+        return accept(WrittenShareState.newBuilder()
+                .setFull(quota.offsetBytes().used() > quota.offsetBytes().limit())
+                .build());
+    }
+
+    /** Checks that the group and these share partitions may be created, where they do not exist. */
+    private Optional<FlotillaError> checkNew(String group, Collection<PartitionId> ids) {
+        long added = ids.stream().filter(id -> store.get(group, id) == null).count();
+        return ShareErrors.checkFeatureLevel(image.featureLevel())
+                .or(() -> GroupRequestValidation.group(group))
+                .or(() ->
+                        isConsumerGroup.test(group) ? Optional.of(ShareErrors.consumerGroup(group)) : Optional.empty())
+                .or(() -> ids.stream()
+                        .filter(id -> image.topics().partition(id).isEmpty())
+                        .findFirst()
+                        .map(id -> FlotillaError.notApplied(
+                                ErrorCode.UNKNOWN_TOPIC_ID, "the group's coordinator does not know partition " + id)))
+                .or(() -> quota.groups().check(contains(group) ? 0 : 1))
+                .or(() -> quota.offsetBytes().check(added * ShareGroupStore.HEAD_BYTES));
+    }
+
+    /**
+     * Whether the partition is newer than the group's use of its topic. Starting at "latest" would then skip records.
+     */
+    private boolean wasAddedLater(String group, PartitionId id) {
+        var partitions = store.groups.get(group);
+        return partitions != null
+                && partitions.subMap(new PartitionId(id.topic(), 0), id).values().stream()
+                        .anyMatch(other -> other.head != null && other.head.getTopicPartitions() <= id.partition());
+    }
+
+    private ShareHead.Builder newHead(String group, PartitionId id, long offset) {
+        if (!contains(group)) {
+            store.writeGroup(group, true);
+        }
+        long epoch = store.nextEpoch();
+        return ShareHead.newBuilder()
+                .setStateEpoch(epoch)
+                .setBaseEpoch(epoch)
+                .setTopicPartitions(image.topics()
+                        .withId(id.topic())
+                        .orElseThrow()
+                        .partitions()
+                        .size())
+                .setProgress(ShareProgress.newBuilder().setNextOffset(offset));
+    }
+
+    // ---- administration ------------------------------------------------------------------------------------------
+
+    /**
+     * Creates the group if necessary, and restarts the partitions at the offsets. Fences their leaders' state and all
+     * locks.
+     */
+    public ShareDecision<Boolean> reset(String group, Map<PartitionId, Long> offsets) {
+        Optional<FlotillaError> error = checkNew(group, offsets.keySet());
+        if (error.isPresent()) {
+            return reject(error.get());
+        }
+        offsets.forEach((id, offset) -> {
+            StoredSharePartition stored = store.get(group, id);
+            int leaderEpoch = stored == null || stored.head == null ? 0 : stored.head.getLeaderEpoch();
+            replace(group, id, newHead(group, id, offset).setLeaderEpoch(leaderEpoch));
+        });
+        return accept(true);
+    }
+
+    public ShareDecision<Boolean> delete(String group) {
+        var partitions = store.groups.get(group);
+        if (partitions == null) {
+            return reject(ShareErrors.notFound(group));
+        }
+        List.copyOf(partitions.keySet()).forEach(id -> replace(group, id, null));
+        store.writeGroup(group, false);
+        return accept(true);
+    }
+
+    /** Writes the head first: it voids the pages, whose tombstones may not fit into the same batch. */
+    private void replace(String group, PartitionId id, ShareHead.@Nullable Builder head) {
+        StoredSharePartition stored = store.get(group, id);
+        store.writeHead(group, id, head);
+        if (stored != null) {
+            List.copyOf(stored.pages.keySet()).forEach(number -> store.writePage(group, id, number, null));
+        }
+    }
+
+    /** Releases this instance's share of the quota. It must not be used afterwards. */
+    public void release() {
+        store.release();
+    }
+
+    public static PartitionId partitionId(SharePartitionId message) {
+        return new PartitionId(Ids.topic(message.getTopicId()), message.getPartition());
+    }
+
+    public static SharePartitionId message(PartitionId id) {
+        return SharePartitionId.newBuilder()
+                .setTopicId(Ids.bytes(id.topic()))
+                .setPartition(id.partition())
+                .build();
+    }
+
+    private <R> ShareDecision<R> accept(R value) {
+        return new ShareDecision<>(store.takeWritten(), value, null);
+    }
+
+    private static <R> ShareDecision<R> reject(FlotillaError error) {
+        return new ShareDecision<>(List.of(), null, error);
+    }
+}

@@ -1,0 +1,483 @@
+package io.flotilla.broker.share;
+
+import io.flotilla.broker.group.EventTime;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.proto.internal.v1.DeadLetterCause;
+import io.flotilla.proto.internal.v1.LoadedShareState;
+import io.flotilla.proto.internal.v1.SharePage;
+import io.flotilla.proto.internal.v1.ShareProgress;
+import io.flotilla.proto.internal.v1.ShareRun;
+import io.flotilla.proto.internal.v1.ShareState;
+import io.flotilla.proto.internal.v1.WriteShareState;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The delivery state of one partition for one share group, on the partition's leader and for one state epoch
+ * (docs/design/queues.md). Every record below {@link #nextOffset} is finished unless it is held here. Changes take
+ * effect at once, and are durable when the coordinator has committed the {@link #takeWrites writes} that follow them.
+ * One thread.
+ */
+public final class SharePartition {
+
+    /** Scanning pauses at this many unfinished records. */
+    public static final int UNFINISHED_MAX = 100_000;
+
+    /** Scanning stops at this many deliverable records, so that a backlog stays in the log. */
+    private static final int SCAN_AHEAD = 2_000;
+
+    /** Beyond this many pending dead letters, further ones lose the consumer's reason. */
+    private static final int REASONS_MAX = 1_000;
+
+    private static final int REVOKED_MAX = 2_000;
+    private static final int REVOKED_BYTES = 96;
+    private static final int WRITE_BYTES = 1 << 20;
+    private static final int WRITE_PAGES_MAX = 500;
+
+    private final UnfinishedRecords records = new UnfinishedRecords();
+    private final long stateEpoch;
+    private final long baseEpoch;
+    private final ShareProgress.Builder progress;
+
+    /**
+     * The locks that ended last without finishing their record, oldest first. Tells a stale ACCEPT from a repeated one.
+     */
+    private final Set<Lock> revoked = new LinkedHashSet<>();
+
+    private ShareGroupConfig config;
+
+    /** The state epoch in the high 32 bits, and a counter in the low ones. */
+    private long lastLockId;
+
+    private long writeNumber;
+
+    /** The next offset of the last write; pages describe the offsets below it. */
+    private long writtenNext;
+
+    private record Lock(long offset, long id) {}
+
+    /**
+     * Releases the locks of Kafka members, which drop their acknowledgements when the leader changes, unless keys are
+     * ordered.
+     */
+    public SharePartition(LoadedShareState stored, ShareGroupConfig config, EventTime now) {
+        this.config = config;
+        this.stateEpoch = stored.getHead().getStateEpoch();
+        this.baseEpoch = stored.getHead().getBaseEpoch();
+        this.progress = stored.getHead().getProgress().toBuilder();
+        this.lastLockId = stateEpoch << Integer.SIZE;
+        this.writtenNext = nextOffset();
+        List<ShareRecord> released = new ArrayList<>();
+        for (SharePage page : stored.getPagesList()) {
+            for (ShareRun run : page.getRunsList()) {
+                for (int i = 0; i < run.getCount(); i++) {
+                    ShareRecord record = SharePages.decode(run, i);
+                    records.add(record, run.getState(), run.getDeadlineMs());
+                    if (run.getSessionLock() && !record.isOrdered()) {
+                        released.add(record);
+                    }
+                }
+            }
+        }
+        records.changedPages.clear();
+        released.forEach(record -> revoke(record, 0, now));
+        truncateTo(nextOffset()); // a truncation's later writes may be missing
+    }
+
+    public void configure(ShareGroupConfig next) {
+        config = next;
+    }
+
+    // ---- the log -------------------------------------------------------------------------------------------------
+
+    /** The first offset that has not been scanned. */
+    public long nextOffset() {
+        return progress.getNextOffset();
+    }
+
+    /** How many records to scan now, if no more than the given number may be unfinished. */
+    public int scanLimit(int unfinishedMax) {
+        return records.deliverable.size() >= SCAN_AHEAD
+                ? 0
+                : Math.max(0, Math.min(2 * SCAN_AHEAD, unfinishedMax - records.size()));
+    }
+
+    /**
+     * Adds the records from {@link #nextOffset} up to {@code end}. Any other offset in that range is finished.
+     *
+     * @param leaderEpoch of the last scanned batch
+     */
+    public void onScanned(List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now) {
+        if (end > nextOffset()) {
+            for (ScannedRecord record : scanned) {
+                if (record.offset() >= nextOffset()) {
+                    add(record, now);
+                }
+            }
+            progress.setNextOffset(end).setScannedEpoch(leaderEpoch);
+        }
+    }
+
+    /** Makes a finished record deliverable again, with a delivery count of 0. False if it is not finished. */
+    public boolean reopen(ScannedRecord record, EventTime now) {
+        boolean finished = record.offset() < nextOffset() && !records.byOffset.containsKey(record.offset());
+        if (finished) { // its age and TTL start again
+            add(
+                    new ScannedRecord(
+                            record.offset(),
+                            record.batchOffset(),
+                            now.wallMs(),
+                            0,
+                            record.keyHash(),
+                            record.sizeBytes()),
+                    now);
+        }
+        return finished;
+    }
+
+    private void add(ScannedRecord scanned, EventTime now) {
+        long sinceMs = Math.max(scanned.appendMs(), scanned.dueMs());
+        var record = new ShareRecord(
+                scanned.offset(), scanned.batchOffset(), sinceMs, scanned.keyHash(), scanned.sizeBytes());
+        if (scanned.dueMs() > now.wallMs()) {
+            records.add(record, ShareState.SHARE_STATE_WAITING, scanned.dueMs());
+        } else {
+            records.add(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+        }
+    }
+
+    /** Forgets the offsets that the log has lost from its end, since new records will take them. */
+    public void truncateTo(long logEnd) {
+        List.copyOf(records.byOffset.tailMap(logEnd).values()).forEach(records::remove);
+        if (logEnd < nextOffset()) {
+            records.onChanged(logEnd);
+            progress.setNextOffset(logEnd).clearScannedEpoch();
+            writtenNext = logEnd;
+        }
+    }
+
+    /** Counts the unfinished records that retention has deleted as lost. Locked ones can still be accepted. */
+    public void advanceLogStart(long logStart) {
+        if (startOffset() >= logStart) {
+            return;
+        }
+        List<ShareRecord> lost = records.byOffset.headMap(logStart).values().stream()
+                .filter(record -> !record.isLocked())
+                .toList();
+        lost.forEach(records::remove);
+        progress.setLost(progress.getLost() + lost.size() + Math.max(0, logStart - nextOffset()));
+        progress.setNextOffset(Math.max(logStart, nextOffset()));
+    }
+
+    /** Every record below this offset is finished. */
+    public long startOffset() {
+        return records.size() == 0 ? nextOffset() : records.byOffset.firstKey();
+    }
+
+    // ---- delivery ------------------------------------------------------------------------------------------------
+
+    /** How many records {@link #acquire} could lock; an upper bound. */
+    public int acquirable(long readableEnd) {
+        return records.deliverable.isEmpty() || records.deliverable.first().offset >= readableEnd
+                ? 0
+                : Math.max(0, Math.min(records.deliverable.size(), config.locksMax() - records.locked.size()));
+    }
+
+    /**
+     * Locks the oldest deliverable records; there may be none. A record's last attempt is delivered alone, so that a
+     * record that crashes its consumer does not use up the attempts of others.
+     *
+     * @param recordsMax the request's share of the records
+     * @param readableEnd a new leader's can be below records that its predecessor has scanned
+     */
+    public Acquisition acquire(AcquireParams params, int recordsMax, long readableEnd, EventTime now) {
+        long lockId = ++lastLockId;
+        long deadlineMs = now.wallMs() + (params.lockMs() == 0 ? config.lockMs() : params.lockMs());
+        List<Acquisition.Delivery> acquired = new ArrayList<>();
+        long bytes = 0;
+        long batchOffset = -1;
+        boolean ordered = false;
+        boolean alone = false;
+        while (!alone && acquirable(readableEnd) > 0) {
+            ShareRecord record = records.deliverable.first();
+            if (config.ttlMs() >= 0 && now.expiryMs() - record.sinceMs > config.ttlMs()) {
+                fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_EXPIRED, "");
+                continue;
+            }
+            alone = record.deliveries > 0 && record.deliveries + 1 >= config.deliveriesMax();
+            boolean fits = (acquired.size() < recordsMax && bytes + record.sizeBytes <= params.bytesMax())
+                    || (params.wholeBatches() && record.batchOffset == batchOffset);
+            if (!acquired.isEmpty() && (alone || !fits)) {
+                break;
+            }
+            progress.setRedelivered(progress.getRedelivered() + Math.min(1, record.deliveries));
+            record.deliveries++;
+            record.lockId = lockId;
+            record.member = params.member();
+            records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs);
+            acquired.add(new Acquisition.Delivery(record.offset, record.deliveries, record.sizeBytes));
+            bytes += record.sizeBytes;
+            batchOffset = record.batchOffset;
+            ordered |= record.isOrdered();
+        }
+        return new Acquisition(lockId, acquired, ordered);
+    }
+
+    /** Whether this state epoch is about to run out of lock ids, so that the state must be loaded again. */
+    public boolean isExhausted() {
+        return (int) lastLockId < 0;
+    }
+
+    // ---- acknowledgements ----------------------------------------------------------------------------------------
+
+    /** Applies an acknowledgement, or returns an error and changes nothing. Repeating one succeeds. */
+    public Optional<FlotillaError> acknowledge(LockAck ack, EventTime now) {
+        ShareRecord record = records.byOffset.get(ack.offset());
+        long epoch = ack.lockId() >>> Integer.SIZE;
+        if (epoch > stateEpoch) {
+            return Optional.of(ShareErrors.unloaded("another leader issued the receipt"));
+        } else if (ack.action() == LockAction.RENEW && !config.renewEnabled()) {
+            return Optional.of(ShareErrors.RENEW_DISABLED);
+        } else if (epoch < baseEpoch || ack.lockId() > lastLockId) {
+            return Optional.of(
+                    ShareErrors.notLocked(ack.offset(), "the group was reset or deleted since its delivery"));
+        } else if (record != null && record.isLocked() && record.lockId == ack.lockId()) {
+            apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
+            return Optional.empty();
+        }
+        return isRepeated(ack, record)
+                ? Optional.empty()
+                : Optional.of(
+                        ShareErrors.notLocked(ack.offset(), "its lock has expired, or it was already acknowledged"));
+    }
+
+    private boolean isRepeated(LockAck ack, @Nullable ShareRecord record) {
+        if (record == null) {
+            return ack.offset() < nextOffset()
+                    && (ack.action() == LockAction.REJECT
+                            || (ack.action() == LockAction.ACCEPT
+                                    && !revoked.contains(new Lock(ack.offset(), ack.lockId()))));
+        }
+        return record.lockId == ack.lockId()
+                && (ack.action() == LockAction.RELEASE
+                        || (ack.action() == LockAction.REJECT
+                                && record.state == ShareState.SHARE_STATE_DEAD_LETTERING));
+    }
+
+    /**
+     * Applies all of a Kafka member's acknowledgements, or returns an error and changes nothing. The ranges must not
+     * overlap.
+     */
+    public Optional<FlotillaError> acknowledge(String member, List<RangeAck> ranges, EventTime now) {
+        for (RangeAck range : ranges) {
+            Optional<FlotillaError> error = check(member, range);
+            if (error.isPresent()) {
+                return error;
+            }
+        }
+        for (RangeAck range : ranges) {
+            for (ShareRecord record : List.copyOf(recordsIn(range))) {
+                apply(record, range.actionAt(record.offset), LockAck.DEFAULT_DELAY, "", now);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** As in Kafka, offsets below the start offset are ignored. */
+    private Optional<FlotillaError> check(String member, RangeAck range) {
+        if (range.lastOffset() >= nextOffset()) {
+            return Optional.of(ShareErrors.notLocked(range.lastOffset(), "it has not been delivered"));
+        } else if (!config.renewEnabled() && range.actions().contains(LockAction.RENEW)) {
+            return Optional.of(ShareErrors.RENEW_DISABLED);
+        }
+        long expected = Math.max(range.firstOffset(), startOffset());
+        for (ShareRecord record : recordsIn(range)) {
+            if (!member.equals(record.member) || !areGaps(range, expected, record.offset)) {
+                return Optional.of(ShareErrors.notLocked(expected, "this member does not hold its lock"));
+            }
+            expected = record.offset + 1;
+        }
+        return areGaps(range, expected, range.lastOffset() + 1)
+                ? Optional.empty()
+                : Optional.of(ShareErrors.notLocked(expected, "it is finished"));
+    }
+
+    private static boolean areGaps(RangeAck range, long from, long to) {
+        long end = range.actions().size() == 1 ? Math.min(to, from + 1) : to;
+        return from >= to || LongStream.range(from, end).allMatch(offset -> range.actionAt(offset) == LockAction.GAP);
+    }
+
+    private Collection<ShareRecord> recordsIn(RangeAck range) {
+        return records.byOffset
+                .subMap(range.firstOffset(), true, range.lastOffset(), true)
+                .values();
+    }
+
+    /** Releases the locks of a Kafka member whose share session has closed. */
+    public void releaseAll(String member, EventTime now) {
+        records.locked.stream()
+                .filter(record -> member.equals(record.member))
+                .toList()
+                .forEach(record -> revoke(record, 0, now));
+    }
+
+    private void apply(ShareRecord record, LockAction action, long delayMs, String reason, EventTime now) {
+        switch (action) {
+            case ACCEPT, GAP -> records.remove(record);
+            case RENEW ->
+                records.move(
+                        record,
+                        ShareState.SHARE_STATE_LOCKED,
+                        now.wallMs() + (delayMs < 0 ? config.lockMs() : delayMs));
+            case RELEASE -> retry(record, delayMs, reason, now);
+            case REJECT -> {
+                unlock(record);
+                fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED, reason);
+            }
+            case UNDO -> {
+                unlock(record);
+                record.deliveries--;
+                progress.setRedelivered(progress.getRedelivered() - Math.min(1, record.deliveries));
+                records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+            }
+        }
+    }
+
+    private void unlock(ShareRecord record) {
+        record.member = null;
+        if (revoked.add(new Lock(record.offset, record.lockId)) && revoked.size() > REVOKED_MAX) {
+            revoked.remove(revoked.iterator().next());
+        }
+    }
+
+    /** Ends a lock without its holder's acknowledgement. */
+    private void revoke(ShareRecord record, long delayMs, EventTime now) {
+        retry(record, delayMs, "", now);
+        record.lockId = 0;
+    }
+
+    private void retry(ShareRecord record, long delayMs, String reason, EventTime now) {
+        unlock(record);
+        long waitMs = delayMs < 0 ? config.backoffMsAfter(record.deliveries) : delayMs;
+        if (record.deliveries >= config.deliveriesMax()) {
+            fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_DELIVERY_LIMIT, reason);
+        } else if (waitMs > 0) {
+            records.move(record, ShareState.SHARE_STATE_WAITING, now.wallMs() + waitMs);
+        } else {
+            records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+        }
+    }
+
+    // ---- dead letters --------------------------------------------------------------------------------------------
+
+    private void fail(ShareRecord record, DeadLetterCause cause, String reason) {
+        if (config.deadLetterTopic().isEmpty()) {
+            records.remove(record);
+            progress.setDropped(progress.getDropped() + 1);
+        } else {
+            record.cause = cause;
+            record.reason = records.deadLettering.size() < REASONS_MAX ? reason : "";
+            records.move(record, ShareState.SHARE_STATE_DEAD_LETTERING, 0);
+        }
+    }
+
+    public boolean hasDeadLetters() {
+        return !records.deadLettering.isEmpty();
+    }
+
+    /** The oldest records to write to the dead-letter topic. They stay unfinished until {@link #finishDeadLetter}. */
+    public List<DeadLetter> deadLetters(int max) {
+        return records.deadLettering.stream().limit(max).map(DeadLetter::of).toList();
+    }
+
+    /** @param written false if the record is gone from the log, or the group no longer has a dead-letter topic */
+    public void finishDeadLetter(long offset, boolean written) {
+        ShareRecord record = records.byOffset.get(offset);
+        if (record != null && record.state == ShareState.SHARE_STATE_DEAD_LETTERING) {
+            records.remove(record);
+            progress.setDeadLettered(progress.getDeadLettered() + (written ? 1 : 0));
+            progress.setDropped(progress.getDropped() + (written ? 0 : 1));
+        }
+    }
+
+    // ---- timers --------------------------------------------------------------------------------------------------
+
+    /** When the next lock or wait ends, in milliseconds since the Unix epoch; Long.MAX_VALUE if there is none. */
+    public long nextDeadlineMs() {
+        return Math.min(firstDeadlineMs(records.locked), firstDeadlineMs(records.waiting));
+    }
+
+    private static long firstDeadlineMs(NavigableSet<ShareRecord> byDeadline) {
+        return byDeadline.isEmpty() ? Long.MAX_VALUE : byDeadline.first().deadlineMs;
+    }
+
+    /** Ends the locks and waits that are due. */
+    public void tick(EventTime now) {
+        while (firstDeadlineMs(records.locked) <= now.wallMs()) {
+            revoke(records.locked.first(), LockAck.DEFAULT_DELAY, now);
+        }
+        while (firstDeadlineMs(records.waiting) <= now.wallMs()) {
+            records.move(records.waiting.first(), ShareState.SHARE_STATE_AVAILABLE, 0);
+        }
+    }
+
+    // ---- persistence ---------------------------------------------------------------------------------------------
+
+    public boolean hasChanges() {
+        return !records.changedPages.isEmpty() || writtenNext != nextOffset();
+    }
+
+    /**
+     * The requests that store all changes so far, to be sent in order. Without changes, one request that only checks
+     * the state epoch. Each prefix leaves a valid state, because the next offset never passes a page that is unwritten.
+     */
+    public List<WriteShareState.Builder> takeWrites() {
+        List<WriteShareState.Builder> writes = new ArrayList<>();
+        WriteShareState.Builder write = WriteShareState.newBuilder();
+        boolean changed = hasChanges();
+        int bytes = 0;
+        for (long number : records.changedPages) {
+            if (bytes >= WRITE_BYTES || write.getPagesCount() == WRITE_PAGES_MAX) {
+                writes.add(seal(
+                        write,
+                        ++writeNumber,
+                        Math.min(nextOffset(), Math.max(writtenNext, number * SharePages.OFFSETS))));
+                write = WriteShareState.newBuilder();
+                bytes = 0;
+            }
+            SharePage page = SharePages.encode(number, records);
+            bytes += page.getSerializedSize();
+            write.addPages(page);
+        }
+        records.changedPages.clear();
+        writeNumber += changed ? 1 : 0;
+        writes.add(seal(write, writeNumber, nextOffset()));
+        return writes;
+    }
+
+    private WriteShareState.Builder seal(WriteShareState.Builder write, long number, long next) {
+        writtenNext = next;
+        return write.setStateEpoch(stateEpoch)
+                .setNumber(number)
+                .setProgress(progress.clone().setNextOffset(next));
+    }
+
+    public boolean hasLocks() {
+        return !records.locked.isEmpty();
+    }
+
+    /** An estimate. */
+    public long heapBytes() {
+        return records.heapBytes()
+                + (long) revoked.size() * REVOKED_BYTES
+                + (long) Math.min(REASONS_MAX, records.deadLettering.size()) * ShareErrors.REASON_BYTES_MAX;
+    }
+}

@@ -1,0 +1,171 @@
+package io.flotilla.gateway.queue;
+
+import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.api.share.ShareRouter;
+import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.share.Receipt;
+import io.flotilla.broker.share.ShareErrors;
+import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.cluster.Retrier;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.AcknowledgeRecords;
+import io.flotilla.proto.internal.v1.LockAcknowledgement;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.v1.AcknowledgeRequest;
+import io.flotilla.proto.v1.AcknowledgeResponse;
+import io.flotilla.proto.v1.AcknowledgeResult;
+import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.proto.v1.Acknowledgement;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.ReceiveResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Receives and acknowledges records of share groups through any broker. Both need READ on the group and the topics. An
+ * invalid request may throw a FlotillaException, and futures fail with one. Thread-safe; never blocks.
+ */
+public final class QueueApi {
+
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final GatewayContext context;
+    private final ShareRouter router;
+    private final Authorizer authorizer;
+    private final AtomicInteger calls = new AtomicInteger();
+
+    public QueueApi(GatewayContext context, ShareRouter router, Authorizer authorizer) {
+        this.context = context;
+        this.router = router;
+        this.authorizer = authorizer;
+    }
+
+    /** Cancel the result to stop waiting; records that arrive afterwards are returned to the queue. */
+    public CompletableFuture<ReceiveResponse> receive(ReceiveRequest request, CallContext caller) {
+        QueueValidator.check(request);
+        checkGroup(request.getGroup(), caller);
+        return new PendingReceive(context, router, request, caller, () -> checkGroup(request.getGroup(), caller))
+                .start(calls.getAndIncrement());
+    }
+
+    public CompletableFuture<AcknowledgeResponse> acknowledge(AcknowledgeRequest request, CallContext caller) {
+        QueueValidator.check(request);
+        checkGroup(request.getGroup(), caller);
+        var results = new AcknowledgeResult[request.getAcknowledgementsCount()];
+        int groupHash = Receipt.hash(request.getGroup());
+        Map<PartitionId, Batch> batches = new TreeMap<>();
+        for (int i = 0; i < results.length; i++) {
+            Acknowledgement ack = request.getAcknowledgements(i);
+            Receipt receipt = Receipt.decode(ack.getReceipt()).orElse(null);
+            if (receipt == null || receipt.groupHash() != groupHash) {
+                results[i] = failed(FlotillaError.notApplied(
+                        ErrorCode.INVALID_REQUEST,
+                        receipt == null
+                                ? "the receipt is malformed; pass it exactly as it was received"
+                                : "the receipt belongs to another group; use the group that received it"));
+            } else {
+                batches.computeIfAbsent(receipt.partition(), Batch::new).add(i, receipt, ack);
+            }
+        }
+        var retrier = new Retrier(context, context.loop(calls.getAndIncrement()), deadlineNanos(caller), () -> false);
+        List<CompletableFuture<Batch>> sent = new ArrayList<>();
+        batches.values()
+                .forEach(batch -> sent.add(send(request.getGroup(), batch, retrier, caller)
+                        .handle((response, failure) -> {
+                            AcknowledgeResult shared = failure == null
+                                    ? null
+                                    : failed(StatusErrors.ofFailure(CallbackFuture.cause(failure)));
+                            for (int i = 0; i < batch.indexes.size(); i++) {
+                                results[batch.indexes.get(i)] = shared == null ? response.getResults(i) : shared;
+                            }
+                            return batch;
+                        })));
+        return CompletableFutures.allAsList(sent).thenApply(all -> response(results));
+    }
+
+    /** Earlier than the caller's deadline, so that one slow partition does not fail the whole call. */
+    private long deadlineNanos(CallContext caller) {
+        long nowNanos = context.clock().nanos();
+        return nowNanos + (caller.until(nowNanos + TIMEOUT_NANOS).deadlineNanos() - nowNanos) / 10 * 9;
+    }
+
+    private void checkGroup(String group, CallContext caller) {
+        authorizer.require(caller, AclOperation.READ, Resource.group(group));
+        ShareErrors.checkFeatureLevel(context.image().get().featureLevel()).ifPresent(error -> {
+            throw error.exception();
+        });
+    }
+
+    private CompletableFuture<AcknowledgeResponse> send(
+            String group, Batch batch, Retrier retrier, CallContext caller) {
+        return context.topics()
+                .resolve(batch.partition, AclOperation.READ, caller.until(retrier.deadlineNanos()))
+                .thenCompose(topic -> retrier.call(
+                        "the partition's leader",
+                        () -> router.toLeader(
+                                        batch.partition,
+                                        ShareRequest.newBuilder()
+                                                .setGroup(group)
+                                                .setAcknowledge(batch.records))
+                                .thenApply(ShareResponse::getAcknowledged)));
+    }
+
+    /** Leaves out all but the first 100 messages, so that the response fits into a stock client's limit. */
+    private static AcknowledgeResponse response(AcknowledgeResult[] results) {
+        AcknowledgeResponse.Builder response = AcknowledgeResponse.newBuilder();
+        int errors = 0;
+        for (AcknowledgeResult result : results) {
+            response.addResults(
+                    result.hasError() && ++errors > QueueValidator.MESSAGES_MAX
+                            ? result.toBuilder()
+                                    .setError(result.getError().toBuilder().clearMessage())
+                                    .build()
+                            : result);
+        }
+        return response.build();
+    }
+
+    private static AcknowledgeResult failed(FlotillaError error) {
+        return AcknowledgeResult.newBuilder().setError(Errors.toMessage(error)).build();
+    }
+
+    /** A request's acknowledgements for one partition. */
+    private static final class Batch {
+        final PartitionId partition;
+        final AcknowledgeRecords.Builder records;
+        final List<Integer> indexes = new ArrayList<>();
+
+        Batch(PartitionId partition) {
+            this.partition = partition;
+            this.records = AcknowledgeRecords.newBuilder().setPartition(ShareGroups.message(partition));
+        }
+
+        void add(int index, Receipt receipt, Acknowledgement ack) {
+            indexes.add(index);
+            var forwarded = LockAcknowledgement.newBuilder()
+                    .setOffset(receipt.offset())
+                    .setLockId(receipt.lockId())
+                    .setReason(ack.getReason())
+                    .setType(
+                            ack.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_UNSPECIFIED
+                                    ? AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT
+                                    : ack.getType());
+            records.addAcknowledgements(ack.hasDelayMs() ? forwarded.setDelayMs(ack.getDelayMs()) : forwarded);
+        }
+    }
+}

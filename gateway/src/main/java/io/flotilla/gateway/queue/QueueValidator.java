@@ -1,0 +1,66 @@
+package io.flotilla.gateway.queue;
+
+import com.google.common.base.Utf8;
+import io.flotilla.broker.group.GroupRequestValidation;
+import io.flotilla.broker.share.ShareErrors;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.proto.v1.AcknowledgeRequest;
+import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.proto.v1.Acknowledgement;
+import io.flotilla.proto.v1.ReceiveRequest;
+
+/** Checks queue requests against their limits. Each check throws a FlotillaException. */
+final class QueueValidator {
+
+    /** How many errors of a response have a message. */
+    static final int MESSAGES_MAX = 100;
+
+    private static final int TOPICS_MAX = 16;
+    private static final int RECORDS_MAX = 1_000;
+    private static final int WAIT_MS_MAX = 20_000;
+    private static final int ACKNOWLEDGEMENTS_MAX = 10_000;
+    private static final int MESSAGE_BYTES_MIN = 1_024;
+
+    private QueueValidator() {}
+
+    static void check(ReceiveRequest request) {
+        checkGroup(request.getGroup());
+        checkRange("the number of topics", request.getTopicsCount(), 1, TOPICS_MAX);
+        checkRange("max_records", request.getMaxRecords(), 0, RECORDS_MAX);
+        checkRange("wait_ms", request.getWaitMs(), 0, WAIT_MS_MAX);
+        checkRange("lock_ms", request.getLockMs(), 0, ShareGroupConfig.LOCK_MS_MAX);
+        if (request.getMaxMessageBytes() != 0) {
+            checkRange("max_message_bytes", request.getMaxMessageBytes(), MESSAGE_BYTES_MIN, Integer.MAX_VALUE);
+        }
+    }
+
+    static void check(AcknowledgeRequest request) {
+        checkGroup(request.getGroup());
+        checkRange("the number of acknowledgements", request.getAcknowledgementsCount(), 1, ACKNOWLEDGEMENTS_MAX);
+        for (Acknowledgement ack : request.getAcknowledgementsList()) {
+            checkRange("type", ack.getTypeValue(), 0, AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW_VALUE);
+            checkRange("delay_ms", ack.getDelayMs(), 0, ShareGroupConfig.LOCK_MS_MAX);
+            checkRange(
+                    "the size of a reason in bytes",
+                    Utf8.encodedLength(ack.getReason()),
+                    0,
+                    ShareErrors.REASON_BYTES_MAX);
+        }
+    }
+
+    private static void checkGroup(String group) {
+        GroupRequestValidation.group(group).ifPresent(error -> {
+            throw error.exception();
+        });
+    }
+
+    private static void checkRange(String what, int value, int min, int max) {
+        if (value < min || value > max) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.INVALID_REQUEST, what + " is " + value + "; use " + min + " to " + max)
+                    .exception();
+        }
+    }
+}

@@ -1,0 +1,66 @@
+package io.flotilla.server;
+
+import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.api.share.PeerShareHandler;
+import io.flotilla.broker.api.share.ShareRouter;
+import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.broker.peer.GrpcSharePeers;
+import io.flotilla.broker.queue.SharePartitionManager;
+import io.flotilla.broker.queue.SharePorts;
+import io.flotilla.broker.queue.ShareQuota;
+import io.flotilla.broker.rpc.replication.ReplicaAdmission;
+import io.flotilla.broker.rpc.share.ShareServices;
+import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.gateway.queue.DeadLetterPublisher;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import io.grpc.ServerServiceDefinition;
+import java.util.concurrent.CompletableFuture;
+
+/** The share partitions that this broker leads, and the router with which it reaches those of other brokers. */
+final class ShareEngine {
+
+    private static final int HEAP_FRACTION = 16;
+
+    final ShareQuota quota = new ShareQuota(Runtime.getRuntime().maxMemory() / HEAP_FRACTION);
+    final ShareRouter router;
+    final SharePartitionManager partitions;
+
+    private final BrokerContext base;
+    private final PeerShareHandler handler;
+
+    /** Separate from the broker's other channels, so that state writes do not wait behind replicated batches. */
+    private final GrpcChannels channels;
+
+    ShareEngine(BrokerContext base, GroupEngine groups, InternalTopicCreator offsetsTopic, PublishApi publish) {
+        this.base = base;
+        this.channels = new GrpcChannels(base.ports.channels());
+        var peers = new GrpcSharePeers(base.config.nodeId(), this::handle, base.ports.lookups(), channels, base.image);
+        this.router = new ShareRouter(offsetsTopic, groups.offsetsPartitions, peers, base.image);
+        this.partitions = new SharePartitionManager(
+                new SharePorts(
+                        base.config.nodeId(),
+                        base.clock,
+                        base.image,
+                        base.registry::find,
+                        base.ports.readers(),
+                        router::toCoordinator,
+                        new DeadLetterPublisher(publish, base.image),
+                        quota),
+                base.ports.gatewayLoops());
+        this.handler = new PeerShareHandler(groups.shards, partitions, base.ports.readers());
+    }
+
+    private CompletableFuture<ShareResponse> handle(ShareRequest request) {
+        return handler.handle(request);
+    }
+
+    /** The service that other brokers call. */
+    ServerServiceDefinition internal(ReplicaAdmission admission) {
+        return ShareServices.forPeers(handler, admission::checkCluster, base.clock);
+    }
+
+    void close() {
+        channels.close();
+    }
+}
