@@ -1,5 +1,6 @@
 package io.flotilla.broker.share;
 
+import io.flotilla.broker.group.EventTime;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.model.error.ErrorCode;
@@ -16,6 +17,7 @@ import io.flotilla.proto.internal.v1.SharePartitionId;
 import io.flotilla.proto.internal.v1.ShareProgress;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import io.flotilla.proto.internal.v1.WrittenShareState;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -183,6 +185,29 @@ public final class ShareGroups {
     }
 
     // ---- administration ------------------------------------------------------------------------------------------
+
+    /** Rejected with GROUP_ID_NOT_FOUND. */
+    public ShareDecision<ShareGroupSummary> describe(String group, EventTime now) {
+        return contains(group) ? accept(summarize(group, now)) : reject(ShareErrors.notFound(group));
+    }
+
+    /** Ordered by group id. */
+    public List<ShareGroupSummary> describeAll(EventTime now) {
+        return store.groups.keySet().stream()
+                .map(group -> summarize(group, now))
+                .toList();
+    }
+
+    private ShareGroupSummary summarize(String group, EventTime now) {
+        List<SharePartitionSummary> partitions = new ArrayList<>();
+        Objects.requireNonNull(store.groups.get(group)).forEach((id, stored) -> {
+            if (stored.head != null) {
+                partitions.add(
+                        SharePartitionSummary.of(id, stored.head.getProgress(), stored.decodePages(), now.wallMs()));
+            }
+        });
+        return new ShareGroupSummary(group, partitions);
+    }
 
     /**
      * Creates the group if necessary, and restarts the partitions at the offsets. Fences their leaders' state and all

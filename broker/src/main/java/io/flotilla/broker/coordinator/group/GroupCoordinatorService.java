@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 
 /**
@@ -218,6 +219,20 @@ public final class GroupCoordinatorService implements MetadataListener {
                 shard -> shard.run((core, now) -> core.offsets()),
                 (groups, errors) -> callback.onResult(groups),
                 callback::onFailure);
+    }
+
+    /**
+     * Queries the share groups of each offsets partition that this broker leads.
+     *
+     * @param onComplete gets the results, and an error for each partition that has none, such as one that is loading
+     */
+    public <T> void queryShares(
+            BiFunction<ShareGroups, EventTime, List<T>> query, BiConsumer<List<T>, List<FlotillaError>> onComplete) {
+        runtime.submitToAll(
+                shard ->
+                        shard.runShare((groups, now) -> new ShareDecision<>(List.of(), query.apply(groups, now), null)),
+                onComplete,
+                error -> onComplete.accept(List.of(), List.of(error)));
     }
 
     /** Runs an operation on the group's core, and responds once the state that it saw is committed. */
