@@ -5,7 +5,9 @@ import io.flotilla.client.ConsumerConfig;
 import io.flotilla.client.ProducerConfig;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.ValidValues;
 import io.flotilla.server.config.ServerKey;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +45,13 @@ final class ConfigReference {
             | Key | Default | Valid values | Server key for the default | Description |
             |---|---|---|---|---|
             %s
+            ## Group keys
+
+            [Change these](../operate/operations.md#changing-configs) with `flotilla configs --entity-type groups`.
+
+            | Key | Default | Valid values | Description |
+            |---|---|---|---|
+            %s
             ## Client keys
 
             The keys have Kafka's meanings, with [few differences](../start/differences-from-kafka.md#java-client).
@@ -60,6 +69,7 @@ final class ConfigReference {
                 rows(Stream.of(ServerKey.values()).map(ConfigReference::serverRow)),
                 rows(Stream.of(BrokerConfigKey.values()).map(ConfigReference::brokerRow)),
                 rows(Stream.of(TopicConfigKey.values()).map(ConfigReference::topicRow)),
+                rows(Stream.of(GroupConfigKey.values()).map(ConfigReference::groupRow)),
                 rows(clientRows()));
     }
 
@@ -84,8 +94,16 @@ final class ConfigReference {
         return List.of(code(key.key()), code(key.defaultValue()), scope, description);
     }
 
+    private static List<String> groupRow(GroupConfigKey key) {
+        return List.of(code(key.key()), code(key.defaultValue()), describe(key.validValues()), key.documentation());
+    }
+
+    private static String describe(ValidValues values) {
+        return values.description().replaceFirst("^a (whole )?number ", "");
+    }
+
     private static List<String> topicRow(TopicConfigKey key) {
-        String valid = key.validValues().description().replaceFirst("^a (whole )?number ", "");
+        String valid = describe(key.validValues());
         TopicDoc doc = describe(key);
         return List.of(code(key.key()), code(key.defaultValue()), valid, doc.serverKey(), doc.description());
     }
@@ -133,6 +151,8 @@ final class ConfigReference {
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS ->
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS, "how far a timestamp may be in the future");
             case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");
+            case ERRORS_DEADLETTERQUEUE_GROUP_ENABLE ->
+                new TopicDoc("", "whether share groups may write dead letters to the topic");
             case FLUSH_MESSAGES, FLUSH_MS ->
                 new TopicDoc("", "no effect: a `synced` topic fsyncs every batch; refused on a `replicated` topic");
             case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->

@@ -207,7 +207,8 @@ public final class Admin implements AutoCloseable {
     }
 
     /**
-     * Returns the effective configs of a topic or broker, sorted by key. Broker configs are fetched from that broker.
+     * Returns the effective configs of a topic, broker or group, sorted by key. Broker configs are fetched from that
+     * broker.
      *
      * @throws FlotillaException UNKNOWN_TOPIC_OR_PARTITION or BROKER_ID_NOT_REGISTERED if the resource does not exist
      */

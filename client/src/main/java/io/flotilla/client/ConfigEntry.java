@@ -10,6 +10,7 @@ public record ConfigEntry(String key, String value, Source source, boolean readO
     /** The source of a value, from highest to lowest precedence. */
     public enum Source {
         DYNAMIC_TOPIC_CONFIG,
+        DYNAMIC_GROUP_CONFIG,
         DYNAMIC_BROKER_CONFIG,
         DYNAMIC_DEFAULT_BROKER_CONFIG,
         STATIC_BROKER_CONFIG,

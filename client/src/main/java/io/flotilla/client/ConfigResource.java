@@ -3,9 +3,9 @@ package io.flotilla.client;
 import java.util.Comparator;
 
 /**
- * A topic or broker whose configs can be described or altered.
+ * A topic, broker or group whose configs can be described or altered.
  *
- * @param name the topic name or broker id; for brokers, empty means the cluster-wide default
+ * @param name the topic name, broker id or group id; for brokers, empty means the cluster-wide default
  */
 public record ConfigResource(Type type, String name) implements Comparable<ConfigResource> {
     private static final Comparator<ConfigResource> ORDER =
@@ -14,11 +14,16 @@ public record ConfigResource(Type type, String name) implements Comparable<Confi
     /** The resource type. */
     public enum Type {
         TOPIC,
-        BROKER
+        BROKER,
+        GROUP
     }
 
     public static ConfigResource topic(String name) {
         return new ConfigResource(Type.TOPIC, name);
+    }
+
+    public static ConfigResource group(String groupId) {
+        return new ConfigResource(Type.GROUP, groupId);
     }
 
     public static ConfigResource broker(int id) {
@@ -37,6 +42,10 @@ public record ConfigResource(Type type, String name) implements Comparable<Confi
 
     @Override
     public String toString() {
-        return type == Type.TOPIC ? "topic " + name : name.isEmpty() ? "all brokers" : "broker " + name;
+        return switch (type) {
+            case TOPIC -> "topic " + name;
+            case BROKER -> name.isEmpty() ? "all brokers" : "broker " + name;
+            case GROUP -> "group " + name;
+        };
     }
 }

@@ -56,18 +56,22 @@ final class OperationMessages {
     static io.flotilla.proto.v1.ConfigResource message(ConfigResource resource) {
         return io.flotilla.proto.v1.ConfigResource.newBuilder()
                 .setType(
-                        resource.type() == ConfigResource.Type.TOPIC
-                                ? ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC
-                                : ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER)
+                        switch (resource.type()) {
+                            case TOPIC -> ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC;
+                            case BROKER -> ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER;
+                            case GROUP -> ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP;
+                        })
                 .setName(resource.name())
                 .build();
     }
 
     private static ConfigResource resource(io.flotilla.proto.v1.ConfigResource message) {
         return new ConfigResource(
-                message.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC
-                        ? ConfigResource.Type.TOPIC
-                        : ConfigResource.Type.BROKER,
+                switch (message.getType()) {
+                    case CONFIG_RESOURCE_TYPE_TOPIC -> ConfigResource.Type.TOPIC;
+                    case CONFIG_RESOURCE_TYPE_GROUP -> ConfigResource.Type.GROUP;
+                    default -> ConfigResource.Type.BROKER;
+                },
                 message.getName());
     }
 
@@ -89,6 +93,7 @@ final class OperationMessages {
     static ConfigEntry entry(io.flotilla.proto.v1.ConfigEntry message) {
         ConfigEntry.Source source = switch (message.getSource()) {
             case CONFIG_SOURCE_DYNAMIC_TOPIC -> ConfigEntry.Source.DYNAMIC_TOPIC_CONFIG;
+            case CONFIG_SOURCE_DYNAMIC_GROUP -> ConfigEntry.Source.DYNAMIC_GROUP_CONFIG;
             case CONFIG_SOURCE_DYNAMIC_BROKER -> ConfigEntry.Source.DYNAMIC_BROKER_CONFIG;
             case CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER -> ConfigEntry.Source.DYNAMIC_DEFAULT_BROKER_CONFIG;
             case CONFIG_SOURCE_STATIC_BROKER -> ConfigEntry.Source.STATIC_BROKER_CONFIG;

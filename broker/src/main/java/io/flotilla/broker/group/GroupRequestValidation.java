@@ -13,14 +13,14 @@ import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.GroupConfigKey;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** The request checks that do not depend on group state. Each returns the violation, if any. Stateless. */
 public final class GroupRequestValidation {
-    /** Kept short because the group id is repeated in every offset record and lag metric. */
-    static final int GROUP_BYTES_MAX = 1_024;
+    static final int GROUP_BYTES_MAX = GroupConfigKey.GROUP_BYTES_MAX;
 
     /** The longest string in Kafka's protocol. Long ids are charged to the group quota. */
     private static final int ID_BYTES_MAX = Short.MAX_VALUE;

@@ -7,6 +7,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Header;
@@ -27,18 +28,18 @@ public record DeadLetterPublisher(PublishApi publish, Supplier<MetadataImage> im
 
     public static final String HEADER_PREFIX = "__dlq.errors.";
 
-    private static final String OPT_IN = "errors.deadletterqueue.group.enable";
+    private static final TopicConfigKey OPT_IN = TopicConfigKey.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE;
 
     @Override
     public CompletableFuture<?> write(String group, String topic, List<Entry> entries) {
         if (image.get()
                 .topics()
                 .named(topic)
-                .filter(found -> Boolean.parseBoolean(found.configs().get(OPT_IN)))
+                .filter(found -> Boolean.parseBoolean(OPT_IN.valueIn(found.configs())))
                 .isEmpty()) {
             return CompletableFuture.failedFuture(FlotillaError.notApplied(
                             ErrorCode.INVALID_CONFIG,
-                            "dead-letter topic '" + topic + "' must exist, and have " + OPT_IN + "=true")
+                            "dead-letter topic '" + topic + "' must exist, and have " + OPT_IN.key() + "=true")
                     .exception());
         }
         return send(group, topic, entries, true);

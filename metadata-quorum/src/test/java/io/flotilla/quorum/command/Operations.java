@@ -83,6 +83,10 @@ public final class Operations {
         return config(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC, topic, key, value);
     }
 
+    public static AdministrativeOperation.Builder groupConfig(String group, String key, String value) {
+        return config(ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP, group, key, value);
+    }
+
     private static AdministrativeOperation.Builder config(
             ConfigResourceType type, String name, String key, String value) {
         return AdministrativeOperation.newBuilder()

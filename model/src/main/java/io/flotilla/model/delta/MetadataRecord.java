@@ -7,6 +7,7 @@ import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.ScramCredential;
 import io.flotilla.model.security.ScramUser;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -39,6 +40,9 @@ public sealed interface MetadataRecord {
 
     /** A partition was created or changed; this is its whole state. */
     record PartitionSet(TopicId topic, int partition, PartitionState state) implements MetadataRecord {}
+
+    /** A group's configs changed; these are all of its overrides. */
+    record GroupConfigsSet(String group, Map<String, String> overrides) implements MetadataRecord {}
 
     /** An ACL was added or removed. */
     record AclSet(Acl acl, boolean present) implements MetadataRecord {}

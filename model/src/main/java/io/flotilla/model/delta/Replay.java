@@ -6,6 +6,7 @@ import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
+import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
@@ -75,6 +76,8 @@ public final class Replay {
             return image.withTopics(image.topics().without(removed.id()));
         } else if (record instanceof BrokerConfigSet set) {
             return image.withBrokerConfigs(image.brokerConfigs().with(set.brokerId(), set.key(), set.value()));
+        } else if (record instanceof GroupConfigsSet set) {
+            return image.withGroupConfigs(set.group(), set.overrides());
         } else if (record instanceof AclSet set) {
             return image.withSecurity(image.security().withAcl(set.acl(), set.present()));
         } else if (record instanceof ScramCredentialSet set) {

@@ -5,6 +5,7 @@ import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
+import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
@@ -42,6 +43,7 @@ public final class Snapshot {
         for (TopicImage topic : image.topics().byName().values()) {
             topic(topic, sink);
         }
+        image.groupConfigs().forEach((group, overrides) -> sink.accept(new GroupConfigsSet(group, overrides)));
         SecurityImage security = image.security();
         security.acls().stream().forEach(acl -> sink.accept(new AclSet(acl, true)));
         security.credentials().forEach((user, keys) -> sink.accept(new ScramCredentialSet(user, Optional.of(keys))));

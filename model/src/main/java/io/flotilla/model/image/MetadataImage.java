@@ -3,6 +3,7 @@ package io.flotilla.model.image;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.security.SecurityImage;
 import java.util.List;
+import java.util.Map;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
@@ -213,6 +214,27 @@ public record MetadataImage(
                 requests,
                 security,
                 groupConfigs);
+    }
+
+    /** Replaces all overrides of the group. */
+    public MetadataImage withGroupConfigs(String group, Map<String, String> overrides) {
+        return new MetadataImage(
+                clusterId,
+                historyId,
+                revision,
+                featureLevel,
+                brokers,
+                topics,
+                brokerConfigs,
+                nextProducerId,
+                requests,
+                security,
+                overrides.isEmpty() ? groupConfigs.minus(group) : groupConfigs.plus(group, TreePMap.from(overrides)));
+    }
+
+    /** The configs that are set on the group, sorted by key. */
+    public Map<String, String> groupOverrides(String group) {
+        return groupConfigs.getOrDefault(group, TreePMap.empty());
     }
 
     /** The group's settings with defaults filled in. */

@@ -23,7 +23,9 @@ public record ShareGroupConfig(
         long ttlMs,
         boolean orderedByKey,
         String deadLetterTopic,
-        boolean copyRecord) {
+        boolean copyRecord,
+        int sessionTimeoutMs,
+        int heartbeatIntervalMs) {
 
     /** The longest lock, and the longest delay that an acknowledgement can set. */
     public static final int LOCK_MS_MAX = 12 * 3_600_000;
@@ -33,21 +35,21 @@ public record ShareGroupConfig(
     /** @param overrides valid values by config name */
     public static ShareGroupConfig of(Map<String, String> overrides) {
         return new ShareGroupConfig(
-                Integer.parseInt(overrides.getOrDefault("share.record.lock.duration.ms", "30000")),
-                Integer.parseInt(overrides.getOrDefault("share.partition.max.record.locks", "2000")),
-                Integer.parseInt(overrides.getOrDefault("share.delivery.count.limit", "5")),
-                Boolean.parseBoolean(overrides.getOrDefault("share.renew.acknowledge.enable", "true")),
-                overrides.getOrDefault("share.auto.offset.reset", ""),
-                overrides
-                        .getOrDefault("share.isolation.level", "read_committed")
-                        .equals("read_committed"),
-                Long.parseLong(overrides.getOrDefault("share.retry.backoff.ms", "0")),
-                Long.parseLong(overrides.getOrDefault("share.retry.backoff.max.ms", "900000")),
-                Long.parseLong(overrides.getOrDefault("share.delivery.delay.ms", "-1")),
-                Long.parseLong(overrides.getOrDefault("share.record.ttl.ms", "-1")),
-                overrides.getOrDefault("share.ordering", "none").equals("key"),
-                overrides.getOrDefault("errors.deadletterqueue.topic.name", ""),
-                Boolean.parseBoolean(overrides.getOrDefault("errors.deadletterqueue.copy.record.enable", "true")));
+                Integer.parseInt(GroupConfigKey.SHARE_RECORD_LOCK_DURATION_MS.valueIn(overrides)),
+                Integer.parseInt(GroupConfigKey.SHARE_PARTITION_MAX_RECORD_LOCKS.valueIn(overrides)),
+                Integer.parseInt(GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT.valueIn(overrides)),
+                Boolean.parseBoolean(GroupConfigKey.SHARE_RENEW_ACKNOWLEDGE_ENABLE.valueIn(overrides)),
+                GroupConfigKey.SHARE_AUTO_OFFSET_RESET.valueIn(overrides),
+                GroupConfigKey.SHARE_ISOLATION_LEVEL.valueIn(overrides).equals("read_committed"),
+                Long.parseLong(GroupConfigKey.SHARE_RETRY_BACKOFF_MS.valueIn(overrides)),
+                Long.parseLong(GroupConfigKey.SHARE_RETRY_BACKOFF_MAX_MS.valueIn(overrides)),
+                Long.parseLong(GroupConfigKey.SHARE_DELIVERY_DELAY_MS.valueIn(overrides)),
+                Long.parseLong(GroupConfigKey.SHARE_RECORD_TTL_MS.valueIn(overrides)),
+                GroupConfigKey.SHARE_ORDERING.valueIn(overrides).equals("key"),
+                GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.valueIn(overrides),
+                Boolean.parseBoolean(GroupConfigKey.ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE.valueIn(overrides)),
+                Integer.parseInt(GroupConfigKey.SHARE_SESSION_TIMEOUT_MS.valueIn(overrides)),
+                Integer.parseInt(GroupConfigKey.SHARE_HEARTBEAT_INTERVAL_MS.valueIn(overrides)));
     }
 
     /** The wait after the given number of failed deliveries, at least 1. It doubles with each. */

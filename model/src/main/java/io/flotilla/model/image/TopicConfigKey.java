@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The topic configs: {@code durability}, {@code add.replicas.on.uncordon}, and all of Kafka 4.3's. Some of those are
- * stored but have no effect.
+ * The topic configs: {@code durability}, {@code add.replicas.on.uncordon}, the dead-letter opt-in of KIP-1191, and all
+ * of Kafka 4.3's. Some of those are stored but have no effect.
  */
 @SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum TopicConfigKey {
@@ -39,6 +39,8 @@ public enum TopicConfigKey {
             "message.timestamp.after.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.CLUSTER_DEFAULTS),
     ADD_REPLICAS_ON_UNCORDON("add.replicas.on.uncordon", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
 
+    ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
+            "errors.deadletterqueue.group.enable", "false", BOOLEAN, FeatureRange.SHARE_GROUPS),
     // The following keys have no effect.
     FLUSH_MESSAGES("flush.messages", Values.UNLIMITED, longsFrom(1), FeatureRange.KAFKA_PARITY),
     FLUSH_MS("flush.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.KAFKA_PARITY),

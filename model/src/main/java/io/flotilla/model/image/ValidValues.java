@@ -30,7 +30,7 @@ public record ValidValues(ConfigType type, String description, Predicate<String>
         return between(ConfigType.LONG, min, Long.MAX_VALUE);
     }
 
-    private static ValidValues between(ConfigType type, long min, long max) {
+    static ValidValues between(ConfigType type, long min, long max) {
         return new ValidValues(type, "a whole number between " + min + " and " + max, value -> {
             long number = Long.parseLong(value);
             return number >= min && number <= max;

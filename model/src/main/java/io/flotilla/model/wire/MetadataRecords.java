@@ -7,6 +7,7 @@ import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
+import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
@@ -28,6 +29,7 @@ import io.flotilla.proto.internal.v1.BrokerRecord;
 import io.flotilla.proto.internal.v1.BrokerRemovedRecord;
 import io.flotilla.proto.internal.v1.ClusterRecord;
 import io.flotilla.proto.internal.v1.FeatureLevelRecord;
+import io.flotilla.proto.internal.v1.GroupConfigsRecord;
 import io.flotilla.proto.internal.v1.MetadataRecord;
 import io.flotilla.proto.internal.v1.PartitionPlanRecord;
 import io.flotilla.proto.internal.v1.PartitionRecord;
@@ -71,6 +73,10 @@ public final class MetadataRecords {
                     BrokerConfigRecord.newBuilder().setBrokerId(set.brokerId()).setKey(set.key());
             set.value().ifPresent(config::setValue);
             message.setBrokerConfig(config);
+        } else if (record instanceof GroupConfigsSet set) {
+            message.setGroupConfigs(GroupConfigsRecord.newBuilder()
+                    .setGroup(set.group())
+                    .putAllOverrides(new TreeMap<>(set.overrides())));
         } else if (record instanceof AclSet set) {
             message.setAcl(AclRecord.newBuilder()
                     .setAcl(SecurityMessages.toMessage(set.acl()))
@@ -117,6 +123,10 @@ public final class MetadataRecords {
             case TOPIC_CONFIG -> config(message.getTopicConfig());
             case PARTITION -> partition(message.getPartition());
             case BROKER_CONFIG -> config(message.getBrokerConfig());
+            case GROUP_CONFIGS ->
+                new GroupConfigsSet(
+                        message.getGroupConfigs().getGroup(),
+                        message.getGroupConfigs().getOverridesMap());
             case ACL ->
                 new AclSet(
                         SecurityMessages.acl(message.getAcl().getAcl()),

@@ -35,7 +35,6 @@ import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
 import io.flotilla.proto.v1.AlterReplicaLogDirsResponse;
 import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.ConfigResource;
-import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreatePartitionsResponse;
 import io.flotilla.proto.v1.CreatePartitionsResult;
@@ -340,9 +339,11 @@ public final class AdminApi {
     }
 
     private static Resource owner(ConfigResource resource) {
-        return resource.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC
-                ? Resource.topic(resource.getName())
-                : Resource.CLUSTER;
+        return switch (resource.getType()) {
+            case CONFIG_RESOURCE_TYPE_TOPIC -> Resource.topic(resource.getName());
+            case CONFIG_RESOURCE_TYPE_GROUP -> Resource.group(resource.getName());
+            default -> Resource.CLUSTER;
+        };
     }
 
     private <Q extends Message, R extends Message> CompletableFuture<R> alterCluster(

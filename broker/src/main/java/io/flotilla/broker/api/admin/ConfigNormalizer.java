@@ -1,6 +1,7 @@
 package io.flotilla.broker.api.admin;
 
 import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.ValidValues;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -36,11 +37,12 @@ final class ConfigNormalizer {
         return normalized.build();
     }
 
-    /** The resource type is not needed: a key that is both a topic and a broker config has one value type. */
+    /** The resource type is not needed: a key that several resource types share has one value type. */
     private static String normalize(String key, String value) {
         return TopicConfigKey.named(key)
                 .map(TopicConfigKey::validValues)
                 .or(() -> BrokerConfigKey.named(key).map(BrokerConfigKey::validValues))
+                .or(() -> GroupConfigKey.named(key).map(GroupConfigKey::validValues))
                 .map(ValidValues::type)
                 .map(type -> type.normalize(value))
                 .orElse(value);

@@ -6,6 +6,7 @@ import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.wire.Errors;
@@ -50,10 +51,15 @@ final class DescribeConfigsHandler {
                                 "there is no topic named '" + resource.getName() + "'"));
             case CONFIG_RESOURCE_TYPE_BROKER ->
                 resource.getName().isEmpty() ? everyBroker(image.brokerConfigs()) : broker(resource.getName(), image);
+            case CONFIG_RESOURCE_TYPE_GROUP ->
+                GroupConfigKey.validateGroup(resource.getName())
+                        .map(invalid -> refused(ErrorCode.INVALID_REQUEST, invalid))
+                        .orElseGet(() -> group(image.groupOverrides(resource.getName())));
             default ->
                 refused(
                         ErrorCode.INVALID_REQUEST,
-                        "a resource of type " + resource.getType() + " has no configs; only topics and brokers do");
+                        "a resource of type " + resource.getType()
+                                + " has no configs; only topics, brokers and groups do");
         };
     }
 
@@ -82,6 +88,18 @@ final class DescribeConfigsHandler {
                         .setSource(ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC)
                         .build()));
         return result.addAllEntries(entries.values());
+    }
+
+    private static DescribeConfigsResult.Builder group(Map<String, String> overrides) {
+        Map<String, ConfigEntry> entries = new TreeMap<>();
+        for (GroupConfigKey key : GroupConfigKey.values()) {
+            ConfigSource source = overrides.containsKey(key.key())
+                    ? ConfigSource.CONFIG_SOURCE_DYNAMIC_GROUP
+                    : ConfigSource.CONFIG_SOURCE_DEFAULT;
+            entries.put(
+                    key.key(), entry(key.key(), key.valueIn(overrides), source).build());
+        }
+        return DescribeConfigsResult.newBuilder().addAllEntries(entries.values());
     }
 
     private static ConfigEntry clusterDefault(String name, BrokerConfigKey key, BrokerConfigsImage configs) {

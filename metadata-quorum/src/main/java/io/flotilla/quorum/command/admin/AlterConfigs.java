@@ -2,6 +2,7 @@ package io.flotilla.quorum.command.admin;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
@@ -11,12 +12,13 @@ import io.flotilla.proto.v1.AlterConfigsResult;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.proto.v1.ConfigResource;
+import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.quorum.command.decision.Draft;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Alters topic and broker configs. Each resource is altered atomically, independently of the others. */
+/** Alters topic, broker and group configs. Each resource is altered atomically, independently of the others. */
 final class AlterConfigs {
     private AlterConfigs() {}
 
@@ -24,7 +26,7 @@ final class AlterConfigs {
         RequestBounds.check(request.getAlterationsCount());
         RequestBounds.checkDistinct(request.getAlterationsList().stream()
                 .map(ConfigAlteration::getResource)
-                .map(resource -> resource.getType() + " " + resource.getName())
+                .map(resource -> typeAt(draft.image().featureLevel(), resource) + " " + resource.getName())
                 .toList());
         AlterConfigsResponse.Builder response = AlterConfigsResponse.newBuilder();
         for (ConfigAlteration alteration : request.getAlterationsList()) {
@@ -37,6 +39,14 @@ final class AlterConfigs {
                         .setAlterConfigs(response.setRevision(
                                 request.getValidateOnly() ? draft.nextRevision() - 1 : draft.revision())),
                 response.getResultsCount());
+    }
+
+    /** Older voters cannot tell a group from another unknown type, and all voters must find the same duplicates. */
+    private static ConfigResourceType typeAt(int featureLevel, ConfigResource resource) {
+        return resource.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP
+                        && featureLevel < FeatureRange.SHARE_GROUPS
+                ? ConfigResourceType.UNRECOGNIZED
+                : resource.getType();
     }
 
     private static Optional<FlotillaError> alter(Draft draft, ConfigAlteration alteration) {
@@ -58,10 +68,13 @@ final class AlterConfigs {
             }
             case CONFIG_RESOURCE_TYPE_BROKER ->
                 BrokerConfigs.alter(draft, resource.getName(), alteration.getChangesList());
+            case CONFIG_RESOURCE_TYPE_GROUP ->
+                GroupConfigs.alter(draft, resource.getName(), alteration.getChangesList());
             default ->
                 refused(
                         ErrorCode.INVALID_REQUEST,
-                        "a resource of type " + resource.getType() + " has no configs; topics and brokers have");
+                        "a resource of type " + resource.getType()
+                                + " has no configs; topics, brokers and groups have");
         };
     }
 

@@ -1,0 +1,156 @@
+package io.flotilla.quorum.command.admin;
+
+import static io.flotilla.quorum.command.Operations.deleting;
+import static io.flotilla.quorum.command.Operations.groupConfig;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.delta.Replay;
+import io.flotilla.model.delta.Snapshot;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.wire.MetadataRecords;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.v1.Error;
+import io.flotilla.quorum.command.Operations;
+import io.flotilla.quorum.command.TestCluster;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The controller's decisions on group configs. */
+class GroupConfigsTest {
+    private static final String ORDERING = "share.ordering";
+
+    private final TestCluster cluster = TestCluster.of(1);
+
+    @Test
+    void groupIsRemovedWithItsLastConfig() {
+        alter(groupConfig("workers", ORDERING, "key"));
+        assertThat(cluster.image().shareGroupConfig("workers").orderedByKey()).isTrue();
+        assertThat(cluster.image().shareGroupConfig("others")).isEqualTo(ShareGroupConfig.DEFAULT);
+
+        alter(deleting(groupConfig("workers", ORDERING, "")));
+
+        assertThat(cluster.image().groupConfigs()).isEmpty();
+    }
+
+    @Test
+    void snapshotRestoresTheConfigs() {
+        alter(groupConfig("workers", ORDERING, "key"));
+        alter(groupConfig("workers", "share.record.ttl.ms", "5"));
+        List<MetadataRecord> records = new ArrayList<>();
+
+        Snapshot.records(
+                cluster.image(), record -> records.add(MetadataRecords.ofMessage(MetadataRecords.toMessage(record))));
+
+        assertThat(Replay.all(MetadataImage.EMPTY, records).groupOverrides("workers"))
+                .isEqualTo(Map.of(ORDERING, "key", "share.record.ttl.ms", "5"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "share.record.lock.duration.ms, 43200000, 43200001",
+        "share.record.lock.duration.ms, 1000, 999",
+        "share.delivery.count.limit, 1, 0",
+        "share.retry.backoff.ms, 315360000000, 315360000001",
+        "share.delivery.delay.ms, -1, -2",
+        "share.auto.offset.reset, earliest, none",
+        "share.auto.offset.reset, by_duration:PT0S, by_duration:-PT1S",
+        "share.auto.offset.reset, by_duration:P36500D, by_duration:PT9223372036854775807S",
+        "share.auto.offset.reset, by_duration:PT1H, by_duration:1h",
+        "share.heartbeat.interval.ms, 44999, 45000",
+        "share.session.timeout.ms, 5001, 5000",
+        "errors.deadletterqueue.topic.name, failed, a/b",
+        "errors.deadletterqueue.topic.name, '', __consumer_offsets"
+    })
+    void invalidValueIsRejectedAndThePreviousOneStays(String key, String valid, String invalid) {
+        alter(groupConfig("workers", key, valid));
+
+        Error error = error(cluster, groupConfig("workers", key, invalid));
+
+        assertThat(error.getReason()).isEqualTo("INVALID_CONFIG");
+        assertThat(error.getMessage()).contains(key + "=" + invalid);
+        assertThat(cluster.image().groupOverrides("workers")).isEqualTo(Map.of(key, valid));
+    }
+
+    @Test
+    void unknownKeyRejectsAllChangesToTheGroup() {
+        AdministrativeOperation.Builder mixed = groupConfig("workers", ORDERING, "key");
+        mixed.getAlterConfigsBuilder()
+                .getAlterationsBuilder(0)
+                .addChangesBuilder()
+                .setKey("share.order");
+
+        assertThat(error(cluster, mixed).getMessage()).contains("unknown group config 'share.order'", ORDERING);
+        assertThat(cluster.image().groupConfigs()).isEmpty();
+    }
+
+    @Test
+    void groupIdHasOneTo1024Bytes() {
+        alter(groupConfig("é".repeat(512), ORDERING, "key"));
+
+        assertThat(error(cluster, groupConfig("é".repeat(513), ORDERING, "key")).getMessage())
+                .contains("1026 bytes");
+        assertThat(error(cluster, groupConfig("", ORDERING, "key")).getMessage())
+                .contains("0 bytes");
+    }
+
+    @Test
+    void atTheLimitOnlyGroupsThatHaveConfigsCanBeAltered() {
+        AdministrativeOperation.Builder many = groupConfig("g0", ORDERING, "key");
+        for (int i = 1; i < GroupConfigKey.GROUPS_MAX; i++) {
+            many.mergeFrom(groupConfig("g" + i, ORDERING, "key").build());
+        }
+        alter(many);
+
+        assertThat(error(cluster, groupConfig("new", ORDERING, "key")).getReason())
+                .isEqualTo("POLICY_VIOLATION");
+        alter(groupConfig("g0", ORDERING, "none"));
+        alter(deleting(groupConfig("g0", ORDERING, "")));
+        alter(groupConfig("new", ORDERING, "key"));
+    }
+
+    @Test
+    void groupConfigsAndTheDeadLetterOptInNeedTheirFeatureLevel() {
+        TestCluster old = TestCluster.atLevel(FeatureRange.SHARE_GROUPS - 1, 1);
+        old.topic("failed", Map.of(), 1);
+
+        assertThat(error(old, groupConfig("workers", ORDERING, "key")).getMessage())
+                .contains("feature level 11");
+        assertThat(error(old, Operations.topicConfig("failed", "errors.deadletterqueue.group.enable", "true"))
+                        .getMessage())
+                .contains("feature level 11");
+        assertThat(old.image().groupConfigs()).isEmpty();
+    }
+
+    @Test
+    void belowTheFeatureLevelAGroupDuplicatesAnUnknownResourceOfItsNameAsOnOlderVoters() {
+        AdministrativeOperation.Builder both = groupConfig("workers", ORDERING, "key");
+        both.getAlterConfigsBuilder()
+                .addAlterationsBuilder()
+                .getResourceBuilder()
+                .setTypeValue(99)
+                .setName("workers");
+
+        TestCluster.atLevel(FeatureRange.SHARE_GROUPS - 1, 1)
+                .refused(ErrorCode.INVALID_REQUEST, Operations.command(both));
+    }
+
+    private void alter(AdministrativeOperation.Builder operation) {
+        assertThat(error(cluster, operation).getMessage()).isEmpty();
+    }
+
+    private static Error error(TestCluster cluster, AdministrativeOperation.Builder operation) {
+        return Operations.run(cluster, operation)
+                .getAlterConfigs()
+                .getResults(0)
+                .getError();
+    }
+}
