@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream> {
     private static final Set<String> PRODUCING = Set.of("Produce", "Publish", "PublishStream", "Transact");
-    private static final Set<String> CONSUMING = Set.of("Fetch", "Read", "Consume");
+    private static final Set<String> CONSUMING = Set.of("Fetch", "Read", "Consume", "Receive", "ReceiveStream");
 
     /** The longest pause before the quota is checked again, so that a changed quota takes effect soon. */
     private static final long PAUSE_NANOS_MAX = 1_000_000_000L;

@@ -166,7 +166,12 @@ abstract class AbstractSession<R> implements StreamSession {
 
     /** Reserves memory for the stream's state before it is allocated; throws OVERLOADED if there is not enough. */
     final void reserveState(int partitions, Collection<String> topics) {
-        long bytes = STREAM_BYTES + (long) partitions * FETCHED_PARTITION_BYTES;
+        reserveStateBytes((long) partitions * FETCHED_PARTITION_BYTES, topics);
+    }
+
+    /** As {@link #reserveState}, for a stream that knows the size of its own state. */
+    final void reserveStateBytes(long ownBytes, Collection<String> topics) {
+        long bytes = STREAM_BYTES + ownBytes;
         for (String name : topics) {
             long routed =
                     currentTopic(name).map(topic -> topic.partitions().size()).orElse(1);

@@ -2,13 +2,17 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
+import io.flotilla.proto.v1.ReceiveStreamRequest;
+import io.flotilla.proto.v1.ReceiveStreamResponse;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Opens Read and Consume streams. Thread-safe; never blocks. */
+/** Opens Read, Consume and ReceiveStream streams. Thread-safe; never blocks. */
 public final class ConsumeApi {
     private final GatewayContext context;
     private final ConsumeMemory memory;
@@ -25,8 +29,15 @@ public final class ConsumeApi {
         return session;
     }
 
-    public ConsumeSession consume(CallContext caller, ResponseSink<ConsumeResponse> sink) {
+    public ConsumeSession<ConsumeRequest> consume(CallContext caller, ResponseSink<ConsumeResponse> sink) {
         GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink);
+        session.wake();
+        return session;
+    }
+
+    public ConsumeSession<ReceiveStreamRequest> receive(
+            QueueApi queues, CallContext caller, ResponseSink<ReceiveStreamResponse> sink) {
+        QueueSession session = new QueueSession(context, memory, nextLoop(), caller, sink, queues);
         session.wake();
         return session;
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** A Consume stream: its requests, responses and timeouts. Confined to the loop. */
-final class GroupSession extends AbstractSession<ConsumeResponse> implements ConsumeSession {
+final class GroupSession extends AbstractSession<ConsumeResponse> implements ConsumeSession<ConsumeRequest> {
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** With the LATEST reset policy, how long an assignment is held back while its start offsets are committed. */

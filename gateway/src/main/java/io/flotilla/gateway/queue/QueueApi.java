@@ -57,13 +57,28 @@ public final class QueueApi {
 
     /** Cancel the result to stop waiting; records that arrive afterwards are returned to the queue. */
     public CompletableFuture<ReceiveResponse> receive(ReceiveRequest request, CallContext caller) {
-        QueueValidator.check(request);
-        checkGroup(request.getGroup(), caller);
+        check(request, caller);
         return new PendingReceive(context, router, request, caller, () -> checkGroup(request.getGroup(), caller))
                 .start(calls.getAndIncrement());
     }
 
+    /** Throws if the request is invalid, or the caller may not use its group. */
+    public void check(ReceiveRequest request, CallContext caller) {
+        QueueValidator.check(request);
+        checkGroup(request.getGroup(), caller);
+    }
+
     public CompletableFuture<AcknowledgeResponse> acknowledge(AcknowledgeRequest request, CallContext caller) {
+        return acknowledge(request, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, caller);
+    }
+
+    /** Returns records to the queue without counting their delivery. The acknowledgements must have no type. */
+    public CompletableFuture<AcknowledgeResponse> undo(AcknowledgeRequest request, CallContext caller) {
+        return acknowledge(request, AcknowledgeType.ACKNOWLEDGE_TYPE_UNSPECIFIED, caller);
+    }
+
+    private CompletableFuture<AcknowledgeResponse> acknowledge(
+            AcknowledgeRequest request, AcknowledgeType defaultType, CallContext caller) {
         QueueValidator.check(request);
         checkGroup(request.getGroup(), caller);
         var results = new AcknowledgeResult[request.getAcknowledgementsCount()];
@@ -79,7 +94,7 @@ public final class QueueApi {
                                 ? "the receipt is malformed; pass it exactly as it was received"
                                 : "the receipt belongs to another group; use the group that received it"));
             } else {
-                batches.computeIfAbsent(receipt.partition(), Batch::new).add(i, receipt, ack);
+                batches.computeIfAbsent(receipt.partition(), Batch::new).add(i, receipt, ack, defaultType);
             }
         }
         var retrier = new Retrier(context, context.loop(calls.getAndIncrement()), deadlineNanos(caller), () -> false);
@@ -155,7 +170,7 @@ public final class QueueApi {
             this.records = AcknowledgeRecords.newBuilder().setPartition(ShareGroups.message(partition));
         }
 
-        void add(int index, Receipt receipt, Acknowledgement ack) {
+        void add(int index, Receipt receipt, Acknowledgement ack, AcknowledgeType defaultType) {
             indexes.add(index);
             var forwarded = LockAcknowledgement.newBuilder()
                     .setOffset(receipt.offset())
@@ -163,7 +178,7 @@ public final class QueueApi {
                     .setReason(ack.getReason())
                     .setType(
                             ack.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_UNSPECIFIED
-                                    ? AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT
+                                    ? defaultType
                                     : ack.getType());
             records.addAcknowledgements(ack.hasDelayMs() ? forwarded.setDelayMs(ack.getDelayMs()) : forwarded);
         }

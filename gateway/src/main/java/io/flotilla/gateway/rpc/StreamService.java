@@ -13,8 +13,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.v1.ConsumeRequest;
-import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
@@ -48,7 +46,12 @@ public final class StreamService {
         service.stream(
                 StreamServiceGrpc.getTransactMethod(), (call, caller) -> new TransactCall(call, caller, transact));
         service.stream(StreamServiceGrpc.getReadMethod(), (call, caller) -> new ReadCall(call, caller, consume));
-        service.stream(StreamServiceGrpc.getConsumeMethod(), (call, caller) -> new ConsumeCall(call, caller, consume));
+        service.stream(
+                StreamServiceGrpc.getConsumeMethod(),
+                (call, caller) -> new ConsumeCall<>(call, consume.consume(caller, new CallSink<>(call))));
+        service.stream(
+                StreamServiceGrpc.getReceiveStreamMethod(),
+                (call, caller) -> new ConsumeCall<>(call, consume.receive(queues, caller, new CallSink<>(call))));
         service.cancellable(StreamServiceGrpc.getReceiveMethod(), queues::receive);
         service.unary(StreamServiceGrpc.getAcknowledgeMethod(), queues::acknowledge);
         return service.build();
@@ -139,18 +142,18 @@ public final class StreamService {
         }
     }
 
-    private static final class ConsumeCall extends ServerCall.Listener<ConsumeRequest> {
-        private final ServerCall<ConsumeRequest, ConsumeResponse> call;
-        private final ConsumeSession session;
+    private static final class ConsumeCall<Q> extends ServerCall.Listener<Q> {
+        private final ServerCall<Q, ?> call;
+        private final ConsumeSession<Q> session;
 
-        ConsumeCall(ServerCall<ConsumeRequest, ConsumeResponse> call, CallContext caller, ConsumeApi api) {
+        ConsumeCall(ServerCall<Q, ?> call, ConsumeSession<Q> session) {
             this.call = call;
-            this.session = api.consume(caller, new CallSink<>(call));
+            this.session = session;
             call.request(1);
         }
 
         @Override
-        public void onMessage(ConsumeRequest request) {
+        public void onMessage(Q request) {
             session.onRequest(request, () -> call.request(1));
         }
 

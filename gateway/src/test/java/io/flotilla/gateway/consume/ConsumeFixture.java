@@ -27,6 +27,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
+import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
@@ -135,8 +136,8 @@ final class ConsumeFixture extends ManualLoop implements Transports {
         return sink;
     }
 
-    ConsumeSession consume(Sink<ConsumeResponse> sink) {
-        ConsumeSession session = api.consume(CallContext.internal("test"), sink);
+    ConsumeSession<ConsumeRequest> consume(Sink<ConsumeResponse> sink) {
+        ConsumeSession<ConsumeRequest> session = api.consume(CallContext.internal("test"), sink);
         sessions.add(session);
         return session;
     }

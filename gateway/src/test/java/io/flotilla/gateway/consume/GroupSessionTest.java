@@ -26,7 +26,7 @@ class GroupSessionTest {
     private final FakeLeader leader = gateway.leader;
     private final FakeCoordinator coordinator = gateway.coordinator;
     private final ConsumeFixture.Sink<ConsumeResponse> sink = gateway.new Sink<>();
-    private final ConsumeSession session = gateway.consume(sink);
+    private final ConsumeSession<ConsumeRequest> session = gateway.consume(sink);
     private final Subscribe.Builder subscribe =
             Subscribe.newBuilder().setGroup("g").addTopics("orders").setMaxBatchRecords(2);
 

@@ -1,0 +1,295 @@
+package io.flotilla.client;
+
+import io.flotilla.client.internal.config.ConfigValues;
+import io.flotilla.client.internal.fetch.FetchTransport;
+import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.time.Clock;
+import io.flotilla.proto.v1.QueueSubscription;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Receives records from a work queue: topics that the consumers of a share group read together. Any number of consumers
+ * share a partition, and each record is acknowledged on its own. Not thread-safe, except for {@link #wakeup}. The
+ * caller must close the consumer.
+ *
+ * <pre>{@code
+ * try (QueueConsumer consumer = new QueueConsumer(Map.of("bootstrap.servers", servers, "group.id", "workers"))) {
+ *     consumer.subscribe(List.of("jobs"));
+ *     while (running) {
+ *         for (QueueRecord job : consumer.poll(Duration.ofSeconds(1))) {
+ *             consumer.acknowledge(job, run(job) ? AcknowledgeType.ACCEPT : AcknowledgeType.RELEASE);
+ *         }
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>The consumer holds up to {@code queue.prefetch.records} unacknowledged records, polled or not. The broker keeps
+ * them locked for up to {@code queue.processing.timeout.ms}. Delivery is at least once: a record comes again if it
+ * times out, or if the connection breaks before it is acknowledged.
+ */
+public final class QueueConsumer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueConsumer.class);
+    private static final String PREFETCH_RECORDS = "queue.prefetch.records";
+    private static final String LOCK_MS = "queue.lock.ms";
+    private static final String PROCESSING_TIMEOUT_MS = "queue.processing.timeout.ms";
+    private static final Map<String, String> DEFAULTS = ClientConfig.withDefaults(Map.of(
+            ConsumerConfig.GROUP_ID,
+            "",
+            ConsumerConfig.MAX_POLL_RECORDS,
+            "500",
+            ClientConfig.DEFAULT_API_TIMEOUT_MS,
+            "60000",
+            PREFETCH_RECORDS,
+            "100",
+            LOCK_MS,
+            "",
+            PROCESSING_TIMEOUT_MS,
+            "300000"));
+
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration DELAY_MAX = Duration.ofMillis(ShareGroupConfig.LOCK_MS_MAX);
+    private static final int REASON_BYTES_MAX = 256;
+
+    /** Effectively infinite, yet small enough not to overflow a deadline. */
+    private static final Duration TIMEOUT_MAX = Duration.ofDays(365);
+
+    private final Clock clock = ClientWiring.clock();
+    private final QueueBuffer buffer = new QueueBuffer(clock);
+    private final int maxPollRecords;
+    private final Duration apiTimeout;
+    private final QueueConsumerCore core;
+    private final AtomicInteger unfinishedCommits = new AtomicInteger();
+
+    /** Polled, and not yet accepted, released or rejected. */
+    private final Set<QueueRecord> polled = new LinkedHashSet<>();
+
+    private QueueSubscription subscription;
+    private QueueCommit uncommitted = new QueueCommit();
+    private boolean closed;
+
+    /**
+     * Creates a consumer from key-value pairs, such as {@link java.util.Properties}. It needs {@code group.id}.
+     *
+     * @throws IllegalArgumentException if a config is invalid; the message gives the key, the value and the valid
+     *     values
+     */
+    public QueueConsumer(Map<?, ?> config) {
+        ConfigValues values = new ConfigValues(DEFAULTS, config);
+        if (values.text(ConsumerConfig.GROUP_ID).isEmpty()) {
+            throw new IllegalArgumentException(
+                    ConsumerConfig.GROUP_ID + " is missing; set it to the name of a share group");
+        }
+        this.subscription = QueueSubscription.newBuilder()
+                .setGroup(values.text(ConsumerConfig.GROUP_ID))
+                .setPrefetch((int) values.number(PREFETCH_RECORDS, 1, 10_000))
+                .setLockMs(
+                        values.text(LOCK_MS).isEmpty() ? 0 : (int) values.number(LOCK_MS, 1_000, DELAY_MAX.toMillis()))
+                .setProcessingTimeoutMs((int) values.number(PROCESSING_TIMEOUT_MS, 1_000, DELAY_MAX.toMillis()))
+                .setMaxMessageBytes(FetchTransport.MESSAGE_BYTES_MAX)
+                .build();
+        this.maxPollRecords = values.integer(ConsumerConfig.MAX_POLL_RECORDS, 1);
+        this.apiTimeout = Duration.ofMillis(values.integer(ClientConfig.DEFAULT_API_TIMEOUT_MS, 1));
+        this.core = new QueueConsumerCore(ClientConfig.of(values), apiTimeout.toNanos(), clock, buffer);
+        core.engine.start();
+    }
+
+    /**
+     * Subscribes to 1 to 16 existing topics. A topic is read only while those before it have no records available.
+     * Receiving starts with the first {@link #poll}.
+     *
+     * @throws IllegalStateException if the consumer is already subscribed
+     */
+    public void subscribe(Collection<String> topics) {
+        checkOpen();
+        if (subscription.getTopicsCount() > 0) {
+            throw new IllegalStateException("already subscribed to " + subscription.getTopicsList()
+                    + "; use another consumer for other topics");
+        } else if (topics.isEmpty() || topics.size() > 16) {
+            throw new IllegalArgumentException("the number of topics is " + topics.size() + "; use 1 to 16");
+        }
+        subscription = subscription.toBuilder().addAllTopics(topics).build();
+    }
+
+    /**
+     * Returns up to {@code max.poll.records} records as soon as any are available, or an empty list on timeout. First
+     * commits any acknowledgements in the background, and logs those that fail.
+     *
+     * @throws WakeupException after {@link #wakeup}
+     * @throws FlotillaException if a broker rejects the subscription, for example for an unknown topic or a missing
+     *     ACL. The next poll tries again
+     */
+    public List<QueueRecord> poll(Duration timeout) {
+        checkOpen();
+        QueueSubscription wanted = subscription;
+        if (wanted.getTopicsCount() == 0) {
+            throw new IllegalStateException("the consumer has no subscription; call subscribe first");
+        }
+        commitAndLog(apiTimeout);
+        core.engine.loop().execute(() -> core.receive(wanted));
+        List<QueueRecord> records = buffer.poll(maxPollRecords, deadline(timeout));
+        polled.addAll(records);
+        return records;
+    }
+
+    /** Accepts a record. */
+    public void acknowledge(QueueRecord record) {
+        acknowledge(record, AcknowledgeType.ACCEPT);
+    }
+
+    public void acknowledge(QueueRecord record, AcknowledgeType type) {
+        acknowledge(record, type, null, "");
+    }
+
+    /**
+     * Acknowledges a record of any earlier poll. The next poll, commit or close sends the acknowledgement.
+     *
+     * @param delay for RELEASE, how long to wait before the retry, at most 12 hours; null for the group's back-off.
+     *     Other types ignore it
+     * @param reason why the record failed, for its dead letter; may be empty. Only the first 256 bytes are kept
+     */
+    public void acknowledge(QueueRecord record, AcknowledgeType type, @Nullable Duration delay, String reason) {
+        checkOpen();
+        if (delay != null && (delay.isNegative() || delay.compareTo(DELAY_MAX) > 0)) {
+            throw new IllegalArgumentException("the delay is " + delay + "; use 0 to 12 hours");
+        }
+        uncommitted.add(
+                record,
+                type,
+                type == AcknowledgeType.RELEASE ? delay : null,
+                reason.isEmpty() ? reason : truncate(reason));
+        if (type != AcknowledgeType.RENEW) {
+            polled.remove(record);
+        }
+    }
+
+    /** Cuts at a character boundary, and replaces unpaired surrogates, which are not valid in a request. */
+    private static String truncate(String reason) {
+        ByteBuffer bytes = ByteBuffer.allocate(REASON_BYTES_MAX);
+        StandardCharsets.UTF_8
+                .newEncoder()
+                .onMalformedInput(CodingErrorAction.REPLACE)
+                .encode(CharBuffer.wrap(reason), bytes, true);
+        return StandardCharsets.UTF_8.decode(bytes.flip()).toString();
+    }
+
+    /** Calls {@link #commitSync(Duration)} with {@code default.api.timeout.ms}. */
+    public List<AcknowledgeOutcome> commitSync() {
+        return commitSync(apiTimeout);
+    }
+
+    /**
+     * Commits the acknowledgements since the last poll or commit, and waits for them and for earlier commits.
+     *
+     * @return one outcome per acknowledgement, in order; REQUEST_TIMED_OUT for those that were not confirmed in time
+     * @throws WakeupException after {@link #wakeup}; the commit continues in the background
+     */
+    public List<AcknowledgeOutcome> commitSync(Duration timeout) {
+        checkOpen();
+        long deadline = deadline(timeout);
+        CompletableFuture<List<AcknowledgeOutcome>> outcomes = commit(timeout);
+        buffer.await(() -> unfinishedCommits.get() == 0, deadline);
+        buffer.await(outcomes::isDone, deadline(TIMEOUT_MAX)); // the loop ends it at its deadline
+        return outcomes.join();
+    }
+
+    /**
+     * As {@link #commitSync()}, without blocking. The future never fails. It completes on the consumer's background
+     * thread, so its callbacks must neither block nor call the consumer.
+     */
+    public CompletableFuture<List<AcknowledgeOutcome>> commitAsync() {
+        checkOpen();
+        return commit(apiTimeout).copy();
+    }
+
+    private CompletableFuture<List<AcknowledgeOutcome>> commit(Duration timeout) {
+        QueueCommit commit = uncommitted;
+        if (commit.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        uncommitted = new QueueCommit();
+        commit.deadlineNanos = deadline(timeout);
+        unfinishedCommits.incrementAndGet();
+        var unused = commit.result.thenRun(() -> {
+            unfinishedCommits.decrementAndGet();
+            buffer.signal();
+        });
+        core.engine.loop().execute(() -> core.commit(commit));
+        return commit.result;
+    }
+
+    private void commitAndLog(Duration timeout) {
+        var unused = commit(timeout).thenAccept(outcomes -> {
+            List<AcknowledgeOutcome> failed = outcomes.stream()
+                    .filter(outcome -> outcome.error().isPresent())
+                    .toList();
+            if (!failed.isEmpty()) {
+                LOG.warn(
+                        "{} acknowledgements failed, so their records may be delivered again. The first, of {}: {}",
+                        failed.size(),
+                        failed.get(0).record(),
+                        failed.get(0).error().orElseThrow());
+            }
+        });
+    }
+
+    /** Makes the blocked poll or commitSync, or else the next one, throw {@link WakeupException}. Thread-safe. */
+    public void wakeup() {
+        buffer.wakeup();
+    }
+
+    /** Calls {@link #close(Duration)} with a timeout of 30 seconds. */
+    @Override
+    public void close() {
+        close(CLOSE_TIMEOUT);
+    }
+
+    /**
+     * Commits all acknowledgements, releases the other polled records, and returns those that were only prefetched
+     * without counting their delivery. Ignores {@link #wakeup}. Steps not finished within the timeout are skipped.
+     */
+    public void close(Duration timeout) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        try {
+            polled.forEach(record -> uncommitted.add(record, AcknowledgeType.RELEASE, null, "its consumer was closed"));
+            commitAndLog(timeout);
+            core.engine.loop().execute(core::leave);
+            core.left.get(deadline(timeout) - clock.nanos(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.warn("Closing the queue consumer timed out after {} ms", timeout.toMillis());
+        } finally {
+            core.engine.close(core::close);
+        }
+    }
+
+    private long deadline(Duration timeout) {
+        return clock.nanos() + (timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout).toNanos();
+    }
+
+    private void checkOpen() {
+        if (closed) {
+            throw new IllegalStateException("the consumer is closed");
+        }
+    }
+}

@@ -1,0 +1,223 @@
+package io.flotilla.client;
+
+import io.flotilla.client.internal.loop.ClientLoop;
+import io.flotilla.client.internal.routing.Backoff;
+import io.flotilla.client.internal.routing.MetadataFollower;
+import io.flotilla.client.internal.rpc.GrpcQueueStream;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.time.Clock;
+import io.flotilla.proto.v1.QueueSubscription;
+import io.flotilla.proto.v1.ReceiveStreamRequest;
+import io.flotilla.proto.v1.ReceiveStreamResponse;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a ReceiveStream open on any broker, and sends commits until they are confirmed or time out. Loop thread only,
+ * unless noted. Closed by its consumer.
+ */
+final class QueueConsumerCore implements ClientLoop.Body {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueConsumerCore.class);
+    private static final long NEVER = Long.MAX_VALUE;
+
+    /** Any thread. */
+    final ClientEngine engine;
+
+    /** Completes when the stream has ended after {@link #leave}. Any thread. */
+    final CompletableFuture<Boolean> left = new CompletableFuture<>();
+
+    private final Clock clock;
+    private final QueueBuffer buffer;
+    private final long apiTimeoutNanos;
+    private final MetadataFollower metadata;
+    private final Backoff reconnects;
+    private final Backoff retries;
+    private final Deque<QueueCommit> unsent = new ArrayDeque<>();
+
+    /** By request number. */
+    private final Map<Long, QueueCommit> sent = new LinkedHashMap<>();
+
+    /** Null until the first poll. */
+    private @Nullable QueueSubscription subscription;
+
+    private @Nullable GrpcQueueStream stream;
+    private long requests;
+    private int nextBroker;
+    private long connectNanos;
+    private long resendNanos;
+
+    /** No commit's deadline is earlier. */
+    private long expiryNanos = NEVER;
+
+    /** After a permanent error, the stream stays closed until the next poll or commit. */
+    private boolean paused;
+
+    private boolean leaving;
+    private boolean halfClosed;
+
+    QueueConsumerCore(ClientConfig config, long apiTimeoutNanos, Clock clock, QueueBuffer buffer) {
+        RandomGenerator random = ClientWiring.random();
+        this.clock = clock;
+        this.buffer = buffer;
+        this.apiTimeoutNanos = apiTimeoutNanos;
+        this.engine = new ClientEngine("flotilla-queue-consumer", config, this);
+        this.metadata = engine.metadata(random);
+        this.reconnects = new Backoff(config.reconnects(), random);
+        this.retries = new Backoff(config.retries(), random);
+        this.nextBroker = random.nextInt();
+        this.connectNanos = clock.nanos();
+        this.resendNanos = connectNanos;
+    }
+
+    void receive(QueueSubscription wanted) {
+        subscription = wanted;
+        paused = false;
+        wanted.getTopicsList().forEach(metadata::follow);
+    }
+
+    void commit(QueueCommit commit) {
+        paused = false;
+        unsent.add(commit);
+        expiryNanos = Math.min(expiryNanos, commit.deadlineNanos);
+    }
+
+    /** Half-closes the stream once all commits have ended. */
+    void leave() {
+        leaving = true;
+    }
+
+    @Override
+    public long advance(long now) {
+        long wait = Math.min(metadata.advance(now), expire(now));
+        boolean done = leaving && unsent.isEmpty() && sent.isEmpty();
+        if (stream == null && done) {
+            left.complete(true);
+        } else if (stream == null && subscription != null && !paused && metadata.isSettled()) {
+            if (now < connectNanos) {
+                return Math.min(wait, connectNanos - now);
+            }
+            connect(subscription);
+        }
+        if (stream != null && done && !halfClosed) {
+            halfClosed = true;
+            stream.halfClose();
+        }
+        while (stream != null && !unsent.isEmpty()) {
+            if (now < resendNanos) {
+                return Math.min(wait, resendNanos - now);
+            }
+            stream.send(unsent.element().nextRequest());
+            sent.put(++requests, unsent.remove());
+        }
+        return wait;
+    }
+
+    private void connect(QueueSubscription wanted) {
+        List<Endpoint> brokers = engine.brokers(metadata).stream().distinct().toList();
+        Endpoint broker = brokers.get(Math.floorMod(nextBroker++, brokers.size()));
+        requests = 0;
+        stream = new GrpcQueueStream(engine.channels(), broker, engine.loop(), this::onResponse, this::onEnded);
+        stream.send(ReceiveStreamRequest.newBuilder().setSubscribe(wanted).build());
+    }
+
+    private void onResponse(ReceiveStreamResponse response) {
+        reconnects.reset();
+        if (response.getRecordsCount() > 0) {
+            buffer.add(response.getRecordsList().stream().map(QueueRecord::new).toList());
+        }
+        QueueCommit commit = sent.remove(response.getConfirmedRequest());
+        if (commit != null && commit.onConfirmed(response.getResultsList())) {
+            retries.reset();
+            commit.complete();
+        } else if (commit != null) {
+            resendNanos = clock.nanos() + retries.nextNanos();
+            unsent.add(commit);
+        }
+    }
+
+    private void onEnded(FlotillaError error) {
+        stream = null;
+        List<QueueRecord> unpolled = buffer.take(Integer.MAX_VALUE);
+        if (halfClosed) {
+            return;
+        }
+        LOG.debug("The queue consumer's stream has ended: {}", error);
+        connectNanos = clock.nanos() + reconnects.nextNanos(error);
+        List<QueueCommit> unconfirmed = new ArrayList<>(sent.values());
+        sent.clear();
+        Collections.reverse(unconfirmed);
+        unconfirmed.forEach(unsent::addFirst);
+        if (!QueueCommit.isTransient(error)) {
+            paused = true;
+            failCommits(error, commit -> true);
+            buffer.fail(error);
+        } else if (!unpolled.isEmpty()) {
+            // Their locks may have ended with the stream. If its broker failed, they would have to expire.
+            var release = new QueueCommit();
+            unpolled.forEach(
+                    record -> release.add(record, AcknowledgeType.RELEASE, Duration.ZERO, "its consumer disconnected"));
+            release.deadlineNanos = clock.nanos() + apiTimeoutNanos;
+            commit(release);
+        }
+    }
+
+    private long expire(long now) {
+        if (now >= expiryNanos) {
+            failCommits(
+                    FlotillaError.notApplied(
+                            ErrorCode.REQUEST_TIMED_OUT,
+                            "no broker confirmed the acknowledgement in time; acknowledge the record again"),
+                    commit -> commit.deadlineNanos <= now);
+            expiryNanos =
+                    commits().mapToLong(commit -> commit.deadlineNanos).min().orElse(NEVER);
+        }
+        return expiryNanos == NEVER ? NEVER : expiryNanos - now;
+    }
+
+    private Stream<QueueCommit> commits() {
+        return Stream.concat(sent.values().stream(), unsent.stream());
+    }
+
+    private void failCommits(FlotillaError error, Predicate<QueueCommit> which) {
+        List<QueueCommit> failed = commits().filter(which).toList();
+        sent.values().removeIf(which);
+        unsent.removeIf(which);
+        for (QueueCommit commit : failed) {
+            commit.fail(error);
+            commit.complete();
+        }
+    }
+
+    @Override
+    public void crashed(Throwable cause) {
+        buffer.crash(cause);
+        close();
+    }
+
+    void close() {
+        failCommits(
+                FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, "the consumer was closed first"), commit -> true);
+        subscription = null;
+        metadata.close();
+        if (stream != null) {
+            stream.close();
+            stream = null;
+        }
+        left.complete(true);
+    }
+}
