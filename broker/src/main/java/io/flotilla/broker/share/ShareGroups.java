@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShareGroups {
 
     private final ShareGroupStore store;
+    private final ShareMembers members;
     private final GroupQuota quota;
     private final Predicate<String> isConsumerGroup;
     private MetadataImage image = MetadataImage.EMPTY;
@@ -42,6 +43,7 @@ public final class ShareGroups {
     /** @param quota shared with the consumer groups; share partitions count as offsets */
     public ShareGroups(GroupQuota quota, Predicate<String> isConsumerGroup) {
         this.store = new ShareGroupStore(quota);
+        this.members = new ShareMembers(quota);
         this.quota = quota;
         this.isConsumerGroup = isConsumerGroup;
     }
@@ -60,6 +62,7 @@ public final class ShareGroups {
                 }
             }
         });
+        members.inherit(store.groups.keySet());
         return topicsChanged(metadata);
     }
 
@@ -81,6 +84,63 @@ public final class ShareGroups {
 
     public boolean contains(String group) {
         return store.groups.containsKey(group);
+    }
+
+    // ---- Kafka members -------------------------------------------------------------------------------------------
+
+    /** A join creates the group. Only the topics that the member may describe are assigned to it. */
+    public ShareDecision<ShareHeartbeat.Result> heartbeat(
+            String group,
+            ShareHeartbeat heartbeat,
+            Predicate<String> mayDescribe,
+            int sessionTimeoutMs,
+            EventTime now) {
+        boolean mayCreate = members.readmits(group, now.nanos()) || heartbeat.epoch() == 0;
+        Optional<FlotillaError> error = contains(group)
+                ? Optional.empty()
+                : mayCreate ? checkNew(group, List.of()) : Optional.of(ShareErrors.notFound(group));
+        if (error.isPresent()) {
+            return reject(error.get());
+        }
+        ShareDecision<ShareHeartbeat.Result> decision = members.heartbeat(
+                group,
+                heartbeat,
+                name -> image.topics().named(name).filter(topic -> mayDescribe.test(name)),
+                sessionTimeoutMs,
+                now.nanos());
+        if (contains(group) || memberCount(group) == 0) {
+            return decision;
+        }
+        store.writeGroup(group, true);
+        return accept(Objects.requireNonNull(decision.value()));
+    }
+
+    public ShareDecision<ShareMembers.Description> describeMembers(String group) {
+        return contains(group) ? accept(members.describe(group)) : reject(ShareErrors.notFound(group));
+    }
+
+    /** Counts Kafka's consumers; those that use Receive do not join. */
+    public int memberCount(String group) {
+        return members.count(group);
+    }
+
+    private Optional<FlotillaError> checkEmpty(String group) {
+        return memberCount(group) == 0
+                ? Optional.empty()
+                : Optional.of(FlotillaError.notApplied(
+                        ErrorCode.NON_EMPTY_GROUP,
+                        "share group '" + group + "' has " + memberCount(group)
+                                + " members; stop them, and wait until the group is empty"));
+    }
+
+    /** When to call {@link #tick} next, in {@link EventTime#nanos}; Long.MAX_VALUE for never. */
+    public long nextDeadlineNanos() {
+        return members.nextDeadlineNanos();
+    }
+
+    /** Removes the members whose session has expired. */
+    public void tick(EventTime now) {
+        members.expire(now.nanos());
     }
 
     // ---- partition leaders ---------------------------------------------------------------------------------------
@@ -214,7 +274,7 @@ public final class ShareGroups {
      * locks.
      */
     public ShareDecision<Boolean> reset(String group, Map<PartitionId, Long> offsets) {
-        Optional<FlotillaError> error = checkNew(group, offsets.keySet());
+        Optional<FlotillaError> error = checkEmpty(group).or(() -> checkNew(group, offsets.keySet()));
         if (error.isPresent()) {
             return reject(error.get());
         }
@@ -231,6 +291,11 @@ public final class ShareGroups {
         if (partitions == null) {
             return reject(ShareErrors.notFound(group));
         }
+        Optional<FlotillaError> error = checkEmpty(group);
+        if (error.isPresent()) {
+            return reject(error.get());
+        }
+        members.onDeleted(group);
         List.copyOf(partitions.keySet()).forEach(id -> replace(group, id, null));
         store.writeGroup(group, false);
         return accept(true);
@@ -248,6 +313,7 @@ public final class ShareGroups {
     /** Releases this instance's share of the quota. It must not be used afterwards. */
     public void release() {
         store.release();
+        members.expire(Long.MAX_VALUE);
     }
 
     public static PartitionId partitionId(SharePartitionId message) {

@@ -121,7 +121,9 @@ final class GroupStateMachine implements CoordinatorStateMachine {
 
     @Override
     public long nextDeadlineNanos() {
-        return Math.min(core.nextDeadlineNanos(), core.hasOpenTransactions() ? nextScanNanos : Long.MAX_VALUE);
+        return Math.min(
+                Math.min(core.nextDeadlineNanos(), shares.nextDeadlineNanos()),
+                core.hasOpenTransactions() ? nextScanNanos : Long.MAX_VALUE);
     }
 
     @Override
@@ -134,6 +136,7 @@ final class GroupStateMachine implements CoordinatorStateMachine {
             openAtLastScan = open;
             nextScanNanos = clock.nanos() + RESOLVE_INTERVAL_NANOS;
         }
+        shares.tick(now());
         return toResult(core.tick(now()), "expired");
     }
 
