@@ -8,6 +8,8 @@
 #        bench.sh report FILE [--plots DIR] [--update PAGE]...
 #        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
+#        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
+#                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
 #
 #   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
 #                     throughput and latency workloads
@@ -19,6 +21,11 @@
 #                     --update rewrites the figures of a page
 #   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla)
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
+#   queues            measure and print the queue table, as "table" does (default FILE: bench/target/queues.jsonl).
+#                     PART is flotilla, flotilla-kafka-client, kafka, rabbitmq or heap (default: all). micromamba
+#                     installs RabbitMQ in bench/target/rabbitmq; without it, RabbitMQ is skipped. Defaults: 3 rounds
+#                     (at most 100) of 4 s (60) after 20 s (300) of warm-up, 6 consumers (100), a prefetch of 500
+#                     (2000), and for heap a backlog of 10000000 records (100000 to 1000000000)
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
 #   --base-port PORT  first of 200 ports used by the nodes (default 29000)
 #   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and e2e-*,
@@ -40,7 +47,8 @@
 # Prints one line per round, the medians of each variant and, for replicated against kafka,
 #   result NAME flotilla=MEDIAN kafka=MEDIAN ratio=R unit=U
 # where a ratio above 1 means that Flotilla is better. Maven downloads Kafka's jars to bench/target/kafka.
-# Run it on an idle machine. Data goes to bench/target/work. Except in "table", each round uses a fresh cluster.
+# Run it on an idle machine. Data goes to bench/target/work. Except in "table" and "queues", each round uses a
+# fresh cluster.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -84,27 +92,51 @@ fi
 paths=(--flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" --kafka "$target/kafka" --work "$target/work")
 certificates=(--certificate-script "$FLOTILLA_SCRIPTS/make-certificate.sh")
 
+# Installs RabbitMQ's server and load generator once; fails if either is unavailable.
+install_rabbitmq() {
+  local dir=$target/rabbitmq pom=$FLOTILLA_ROOT/bench/rabbitmq/pom.xml
+  if ! [ -x "$dir/server/lib/rabbitmq/sbin/rabbitmq-server" ]; then
+    command -v micromamba >/dev/null || return 1
+    say "installing RabbitMQ into $dir"
+    micromamba create -q -y -p "$dir/server" -c conda-forge rabbitmq-server=4.2.5 || return 1
+  fi
+  if ! [ "$dir/complete" -nt "$pom" ]; then
+    say "fetching PerfTest's jars into $dir"
+    rm -rf "${dir:?}/lib"
+    mvn -B -ntp -q -Dstyle.color=never -f "$pom" dependency:copy-dependencies -DoutputDirectory="$dir/lib" || return 1
+    touch "$dir/complete"
+  fi
+}
+
+# table table|queues [ARGUMENT]...: measures, then prints the results and updates the pages.
 table() {
-  local output=$target/table.jsonl options=() pages=() status=0
+  local command=$1 output=$target/$1.jsonl options=() pages=() status=0
+  shift
   while [ $# -gt 0 ]; do
     case $1 in
       --output) output=${2:?--output needs a file}; shift ;;
       --output=*) output=${1#*=} ;;
       --update-docs)
         output=$FLOTILLA_ROOT/docs/benchmarks/results.jsonl
+        [ "$command" = table ] || output=$FLOTILLA_ROOT/docs/benchmarks/$command.jsonl
         pages=(--update="$FLOTILLA_ROOT"/{docs/benchmarks.md,README.md,README.zh-CN.md}) ;;
       -h | --help) usage_of "$0"; return ;;
       *) options+=("$1") ;;
     esac
     shift
   done
-  bench table "${options[@]}" --output "$output" "${certificates[@]}" "${paths[@]}" || status=$?
+  if [ "$command" = table ]; then
+    options+=("${certificates[@]}")
+  elif install_rabbitmq; then
+    options+=(--rabbitmq "$target/rabbitmq")
+  fi
+  bench "$command" "${options[@]}" --output "$output" "${paths[@]}" || status=$?
   [ $status -gt 1 ] || bench report "$output" "${pages[@]}"
   return $status
 }
 
 case $1 in
-  table) table "${@:2}" ;;
+  table | queues) table "$@" ;;
   failover | gateway | machine) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;
 esac

@@ -6,6 +6,7 @@ import io.flotilla.bench.workload.FailoverCommand;
 import io.flotilla.bench.workload.GatewayCommand;
 import io.flotilla.bench.workload.ListCommand;
 import io.flotilla.bench.workload.MachineCommand;
+import io.flotilla.bench.workload.QueuesCommand;
 import io.flotilla.bench.workload.RunCommand;
 import io.flotilla.bench.workload.TableCommand;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import picocli.CommandLine.ParameterException;
             TableCommand.class,
             FailoverCommand.class,
             GatewayCommand.class,
+            QueuesCommand.class,
             MachineCommand.class,
             ReportCommand.class,
             DriveCommand.class,

@@ -137,7 +137,12 @@ public final class Cluster implements AutoCloseable {
 
     /** Writes back every dirty page of the file system that holds the nodes' data. */
     public void syncFileSystem() throws IOException {
-        execute("sync", "-f", folder.toString());
+        syncFileSystem(folder);
+    }
+
+    /** Writes back every dirty page of the file system that holds the path. */
+    public static void syncFileSystem(Path path) throws IOException {
+        execute("sync", "-f", path.toString());
     }
 
     private static void execute(String... command) throws IOException {
@@ -286,7 +291,7 @@ public final class Cluster implements AutoCloseable {
         }
     }
 
-    private static void delete(Path tree) throws IOException {
+    static void delete(Path tree) throws IOException {
         if (!Files.exists(tree)) {
             return;
         }

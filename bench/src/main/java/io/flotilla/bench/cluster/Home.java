@@ -1,6 +1,8 @@
 package io.flotilla.bench.cluster;
 
 import io.flotilla.bench.load.LoadClients;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +43,15 @@ public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<
     /** All jars of a folder, as a class path. */
     static String jars(Path folder) {
         return folder.resolve("*").toString();
+    }
+
+    /** Sends a diagnostic command to a JVM, and returns its output. */
+    static String jcmd(long pid, String... arguments) throws IOException {
+        List<String> command =
+                new ArrayList<>(List.of(Path.of(java()).resolveSibling("jcmd").toString(), Long.toString(pid)));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
 
     /** The JVM that runs this process. */

@@ -1,7 +1,6 @@
 package io.flotilla.bench.cluster;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** Attaches async-profiler to running JVMs. */
@@ -16,12 +15,7 @@ public record Profiler(Path library) {
     }
 
     private void execute(long pid, String command) throws IOException {
-        String jcmd = Path.of(Home.java()).resolveSibling("jcmd").toString();
-        Process process = new ProcessBuilder(
-                        jcmd, Long.toString(pid), "JVMTI.agent_load", "\"" + library + "\"", "\"" + command + "\"")
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = Home.jcmd(pid, "JVMTI.agent_load", "\"" + library + "\"", "\"" + command + "\"");
         if (!output.contains("return code: 0")) {
             throw new IOException("async-profiler command '" + command + "' failed: " + output.strip());
         }

@@ -11,6 +11,8 @@ import picocli.CommandLine.Command;
             ProduceCommand.class,
             ConsumeCommand.class,
             TransactCommand.class,
+            QueueCommand.class,
+            RabbitQueueCommand.class,
             PerfTestCommand.class,
             FirstAckCommand.class,
             AdminCommand.class,

@@ -8,6 +8,8 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.QueueConsumer;
+import io.flotilla.client.QueueRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
 import java.time.Duration;
@@ -126,6 +128,29 @@ public final class FlotillaLoad implements LoadClient {
             }
         });
         return () -> consumer.poll(GROUP_POLL);
+    }
+
+    @Override
+    public LoadQueueConsumer queueConsumer(
+            String bootstrap, String topic, int prefetch, LoadQueueConsumer.Listener listener) {
+        String records = Integer.toString(prefetch);
+        QueueConsumer consumer = new QueueConsumer(ClientConfig.of(
+                bootstrap, Map.of("group.id", topic, "queue.prefetch.records", records, "max.poll.records", records)));
+        consumer.subscribe(List.of(topic));
+        return () -> {
+            List<QueueRecord> polled = consumer.poll(GROUP_POLL);
+            polled.forEach(consumer::acknowledge);
+            var unused = consumer.commitAsync()
+                    .thenAccept(outcomes -> outcomes.stream()
+                            .flatMap(outcome -> outcome.error().stream())
+                            .findFirst()
+                            .ifPresentOrElse(
+                                    error -> listener.onFailure(error.exception()),
+                                    () -> listener.onConfirmed(polled.stream()
+                                            .map(record -> Objects.requireNonNull(record.value()))
+                                            .toList())));
+            return polled.size();
+        };
     }
 
     private static NewTopic newTopic(LoadAdmin.Topic topic) {

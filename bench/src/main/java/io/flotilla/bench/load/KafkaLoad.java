@@ -1,17 +1,21 @@
 package io.flotilla.bench.load;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -19,10 +23,12 @@ import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -137,6 +143,36 @@ public final class KafkaLoad implements LoadClient {
             }
         });
         return () -> consumer.poll(GROUP_POLL);
+    }
+
+    @Override
+    public LoadQueueConsumer queueConsumer(
+            String bootstrap, String topic, int prefetch, LoadQueueConsumer.Listener listener) {
+        try (Admin admin = Admin.create(new HashMap<>(ClientConfig.of(bootstrap, Map.of())))) {
+            var earliest =
+                    new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(
+                            Map.of(new ConfigResource(ConfigResource.Type.GROUP, topic), List.of(earliest)))
+                    .all()
+                    .toCompletionStage()
+                    .toCompletableFuture()
+                    .join();
+        }
+        Map<String, Object> config = new HashMap<>(
+                ClientConfig.of(bootstrap, Map.of("group.id", topic, "max.poll.records", Integer.toString(prefetch))));
+        var consumer = new KafkaShareConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        consumer.subscribe(List.of(topic));
+        return () -> {
+            List<byte[]> values = new ArrayList<>();
+            consumer.poll(GROUP_POLL).forEach(record -> values.add(record.value()));
+            if (!values.isEmpty()) {
+                consumer.commitSync().values().stream()
+                        .flatMap(Optional::stream)
+                        .findFirst()
+                        .ifPresentOrElse(listener::onFailure, () -> listener.onConfirmed(values));
+            }
+            return values.size();
+        };
     }
 
     private static KafkaConsumer<byte[], byte[]> newConsumer(String bootstrap, Map<String, String> settings) {

@@ -34,5 +34,8 @@ public interface LoadClient {
     /** Subscribes a consumer that lives until the process ends. Returns a task that polls it for up to 100 ms. */
     Runnable subscribe(String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener);
 
+    /** Subscribes a queue consumer that starts at the earliest offset, and lives until the process ends. */
+    LoadQueueConsumer queueConsumer(String bootstrap, String topic, int prefetch, LoadQueueConsumer.Listener listener);
+
     LoadAdmin admin(String bootstrap);
 }

@@ -62,8 +62,12 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
 
     /** The metric's value in each round, ascending; empty if the variant did not run or has no such metric. */
     List<Double> values(Variant variant, String metric) {
+        return values(variant.toString(), metric);
+    }
+
+    List<Double> values(String variant, String metric) {
         return rounds.stream()
-                .filter(round -> round.path("variant").asText().equals(variant.toString()) && round.has(metric))
+                .filter(round -> round.path("variant").asText().equals(variant) && round.has(metric))
                 .map(round -> round.get(metric).asDouble())
                 .sorted()
                 .toList();
@@ -88,6 +92,11 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
 
     boolean has(String metric) {
         return rounds.get(0).has(metric);
+    }
+
+    /** Whether {@code bench.sh queues} measured it. */
+    boolean isQueue() {
+        return workload.contains("queue-");
     }
 
     boolean isLatency() {

@@ -17,6 +17,9 @@ final class Pages {
     private static final Pattern TABLE =
             Pattern.compile("(?m)^\\| Workload \\| Metric \\|.*\\n(?:\\|.*\\n)++\\nMeasured .*");
 
+    /** The place of the queue table, which is empty until it has been measured. */
+    private static final Pattern QUEUES = Pattern.compile("(?s)(?<=<!-- queue results -->\n).*?(?=<!-- end -->)");
+
     /** Three medians, followed by a comment that names their workload and metric. */
     private static final Pattern MEDIANS = Pattern.compile("(?:\\|[^|\\n]*){3}<!-- ([a-z0-9-]+) (\\w+) -->");
 
@@ -25,6 +28,9 @@ final class Pages {
     /** @throws IllegalArgumentException if the page names a figure that the results lack */
     static String update(String page, List<Measurement> results) {
         String table = String.join("\n", ResultTable.format(results)) + "\n\n" + conditions(results);
+        if (ResultTable.areQueues(results)) {
+            return QUEUES.matcher(page).replaceAll(Matcher.quoteReplacement("\n" + table + "\n\n"));
+        }
         return MEDIANS.matcher(TABLE.matcher(page).replaceAll(Matcher.quoteReplacement(table)))
                 .replaceAll(row -> medians(results, row.group(1), row.group(2)));
     }
@@ -47,7 +53,10 @@ final class Pages {
                 Locale.ROOT,
                 "Measured with %s, on %s cores and Java %s, at a median load average of %.1f.",
                 distinct(
-                        results,
+                        results.stream()
+                                .filter(measured -> !measured.values(Variant.KAFKA, Measurement.VALUE)
+                                        .isEmpty())
+                                .toList(),
                         measured -> "`--rounds="
                                 + measured.values(Variant.KAFKA, Measurement.VALUE)
                                         .size() + " " + String.join(" ", measured.options()) + "`"),

@@ -1,6 +1,7 @@
 package io.flotilla.bench.report;
 
 import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.workload.Series;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.ArrayList;
@@ -11,22 +12,26 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Formats measurements as a Markdown table: medians, ranges, and Flotilla's medians divided by Kafka's. */
+/** Formats measurements as a Markdown table: medians, ranges, and Flotilla's medians divided by its peers'. */
 final class ResultTable {
     private static final MathContext DIGITS = new MathContext(3);
+    private static final String RABBITMQ = "rabbitmq";
     private static final String NOT_MEASURED = "–";
 
     private ResultTable() {}
 
     /** Has a column for each variant that was measured. */
     static List<String> format(List<Measurement> measurements) {
-        List<Variant> columns = Stream.of(Variant.values())
+        List<String> columns = Stream.concat(Stream.of(Variant.values()).map(Variant::toString), Stream.of(RABBITMQ))
                 .filter(variant -> measurements.stream()
                         .anyMatch(measured ->
                                 !measured.values(variant, Measurement.VALUE).isEmpty()))
                 .toList();
         List<String> lines = new ArrayList<>(List.of(
-                row("Workload", "Metric", columns.stream().map(variant -> "`" + variant + "`")),
+                row(
+                        areQueues(measurements) ? "Queue workload" : "Workload",
+                        "Metric",
+                        columns.stream().map(variant -> "`" + variant + "`")),
                 "|---".repeat(2 + columns.size()) + "|"));
         for (Measurement measured : measurements) {
             String name = measured.options().stream()
@@ -43,6 +48,10 @@ final class ResultTable {
         return lines;
     }
 
+    static boolean areQueues(List<Measurement> measurements) {
+        return !measurements.isEmpty() && measurements.stream().allMatch(Measurement::isQueue);
+    }
+
     private static Map<String, String> labelsByMetric(Measurement measured) {
         Map<String, String> labels = new LinkedHashMap<>();
         labels.put(Measurement.VALUE, measured.isLatency() ? "p50, ms" : measured.unit());
@@ -57,6 +66,7 @@ final class ResultTable {
             labels.put("broker_cpu_s_per_gb", "CPU s/GB");
             labels.put("wire_bytes_per_byte", "Wire bytes");
         }
+        labels.put("broker_cpu_us_per_record", "CPU µs/record");
         labels.keySet().removeIf(metric -> !measured.has(metric));
         return labels;
     }
@@ -65,16 +75,22 @@ final class ResultTable {
         return cells.collect(Collectors.joining(" | ", "| " + name + " | " + label + " | ", " |"));
     }
 
-    private static String cell(Measurement measured, Variant variant, String metric) {
+    private static String cell(Measurement measured, String variant, String metric) {
         List<Double> values = measured.values(variant, metric);
         if (values.isEmpty()) {
             return NOT_MEASURED;
         }
-        double median = measured.median(variant, metric);
+        double median = Series.median(values);
         String cell = "%s (%s–%s)".formatted(round(median), round(values.get(0)), round(values.get(values.size() - 1)));
-        double ratio = median / measured.median(Variant.KAFKA, metric);
-        boolean flotilla = variant == Variant.SYNCED || variant == Variant.REPLICATED;
-        return flotilla && Double.isFinite(ratio) ? cell + String.format(Locale.ROOT, " **%.2f×**", ratio) : cell;
+        if (!variant.equals(Variant.SYNCED.toString()) && !variant.equals(Variant.REPLICATED.toString())) {
+            return cell;
+        }
+        return cell
+                + Stream.of(Variant.KAFKA.toString(), RABBITMQ)
+                        .map(peer -> median / Series.median(measured.values(peer, metric)))
+                        .filter(Double::isFinite)
+                        .map(ratio -> String.format(Locale.ROOT, " **%.2f×**", ratio))
+                        .collect(Collectors.joining(","));
     }
 
     static String round(double value) {

@@ -6,6 +6,7 @@ import io.flotilla.bench.cluster.Home;
 import io.flotilla.bench.cluster.KafkaNodes;
 import io.flotilla.bench.cluster.Nodes;
 import io.flotilla.bench.cluster.Ports;
+import io.flotilla.bench.cluster.RabbitCluster;
 import io.flotilla.bench.cluster.Security;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.load.LoadClients;
@@ -56,12 +57,20 @@ final class ClusterOptions {
 
     Cluster cluster(Variant variant, int size, Optional<Security> security) throws IOException {
         LoadClients system = variant.system();
-        Home home = new Home(flotillaLib, benchLib, kafka, work, jvmOptions);
+        Home home = home();
         Nodes nodes = switch (system) {
             case FLOTILLA -> new FlotillaNodes(home, variant);
             case KAFKA -> new KafkaNodes(home, variant);
         };
         Ports ports = new Ports(basePort + (system == LoadClients.KAFKA ? PORTS_APART : 0));
         return new Cluster(nodes, home, ports, size, security);
+    }
+
+    RabbitCluster rabbitCluster(Path installation) {
+        return new RabbitCluster(home(), installation, new Ports(basePort + PORTS_APART / 2));
+    }
+
+    private Home home() {
+        return new Home(flotillaLib, benchLib, kafka, work, jvmOptions);
     }
 }

@@ -27,6 +27,11 @@ public final class ListCommand implements Callable<Integer> {
                                 + Arrays.stream(Incident.values())
                                         .map(Incident::label)
                                         .collect(Collectors.joining(", ")));
+        spec.commandLine()
+                .getOut()
+                .printf(
+                        "%-22s %s (acks/s)%n",
+                        "queues", "drain a backlog, against Kafka's share groups and RabbitMQ's quorum queues");
         return 0;
     }
 }

@@ -31,12 +31,17 @@ final class Results {
 
     static Map<String, Object> round(
             Workload workload, Variant variant, int round, Workload.Figure figure, List<String> options) {
+        return round(workload.name(), workload.unit(), variant.toString(), round, figure, options);
+    }
+
+    static Map<String, Object> round(
+            String workload, String unit, String variant, int round, Workload.Figure figure, List<String> options) {
         Map<String, Object> result = new TreeMap<>(figure.metrics());
-        result.put("workload", workload.name());
-        result.put("variant", variant.toString());
+        result.put("workload", workload);
+        result.put("variant", variant);
         result.put("round", round);
         result.put("value", figure.value());
-        result.put("unit", workload.unit());
+        result.put("unit", unit);
         result.put("broker_cpu_s", figure.cpuSeconds());
         result.put("options", options);
         return result;

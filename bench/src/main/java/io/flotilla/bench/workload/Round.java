@@ -8,6 +8,7 @@ import io.flotilla.bench.cluster.WireBytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,22 @@ import java.util.TreeMap;
 /** One round of one variant. Samples CPU time and profiles between the end of the warm-up and the end of the load. */
 record Round(String name, String topic, LoadOptions options) {
     static final String WIRE_BYTES = "wire_bytes_per_byte";
+
+    private static final Duration QUIET_SAMPLE = Duration.ofMillis(200);
+    private static final double QUIET_CPU_SECONDS = 0.05;
+    private static final int QUIET_SAMPLES_MAX = 15;
+
+    /** Waits for earlier writeback and for the nodes' JIT compilation, so that they do not affect the next round. */
+    static void settle(Path work, List<Long> nodes) throws IOException {
+        Cluster.syncFileSystem(work);
+        for (int i = 0; i < QUIET_SAMPLES_MAX; i++) {
+            CpuTime before = CpuTime.of(nodes);
+            Cluster.pause(QUIET_SAMPLE);
+            if (CpuTime.of(nodes).minus(before).total() <= QUIET_CPU_SECONDS) {
+                return;
+            }
+        }
+    }
 
     int partitions(int byDefault) {
         return Objects.requireNonNullElse(options.partitions, byDefault);
@@ -44,7 +61,7 @@ record Round(String name, String topic, LoadOptions options) {
         all.add("--duration=" + options.duration);
         try (Driver driver = cluster.drive(command, topic, all.toArray(String[]::new))) {
             Profiler profiler = new Profiler(options.profiler);
-            Map<Long, Path> flameGraphs = flameGraphs(cluster, driver);
+            Map<Long, Path> flameGraphs = flameGraphs(cluster.pids(), driver);
             driver.await("warm");
             for (long pid : flameGraphs.keySet()) {
                 profiler.start(pid);
@@ -87,13 +104,14 @@ record Round(String name, String topic, LoadOptions options) {
         return new Workload.Figure(Objects.requireNonNull(metrics.get(headline)), brokers.total(), metrics);
     }
 
-    private Map<Long, Path> flameGraphs(Cluster cluster, Driver driver) throws IOException {
+    /** The flame graph to write for each process ID; none without --flame-graph. */
+    Map<Long, Path> flameGraphs(List<Long> nodes, Driver driver) throws IOException {
         Map<Long, Path> files = new TreeMap<>();
         if (options.flameGraphs != null) {
             Path directory = Files.createDirectories(options.flameGraphs);
             files.put(driver.pid(), directory.resolve(name + "-client.html"));
-            for (int node = 1; node <= cluster.size(); node++) {
-                files.put(cluster.pids().get(node - 1), directory.resolve(name + "-node-" + node + ".html"));
+            for (int node = 1; node <= nodes.size(); node++) {
+                files.put(nodes.get(node - 1), directory.resolve(name + "-node-" + node + ".html"));
             }
         }
         return files;

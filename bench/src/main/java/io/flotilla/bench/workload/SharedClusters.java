@@ -7,24 +7,22 @@ import io.flotilla.bench.load.LoadClients;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
-import java.time.Duration;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A running cluster of each system. Only one is under load at a time. The idle one is not suspended, because SIGSTOP
  * would expire its broker sessions. Used by one thread.
  */
 final class SharedClusters implements AutoCloseable {
-    private static final Duration QUIET_SAMPLE = Duration.ofMillis(200);
-    private static final double QUIET_CPU_SECONDS = 0.05;
-    private static final int QUIET_SAMPLES_MAX = 15;
-
     private final Clock clock = new SystemClock();
     private final Cluster flotilla;
     private final Cluster kafka;
+    private final Path work;
     /** The topics that are kept between rounds, by workload and variant. */
     private final Map<List<Object>, Topic> kept = new HashMap<>();
 
@@ -33,6 +31,7 @@ final class SharedClusters implements AutoCloseable {
     private record Topic(String name, long lastUsedNanos) {}
 
     SharedClusters(ClusterOptions clusterOptions, int nodes, Optional<Security> security) throws IOException {
+        work = clusterOptions.work();
         flotilla = clusterOptions.cluster(Variant.REPLICATED, nodes, security);
         kafka = clusterOptions.cluster(Variant.KAFKA, nodes, security);
     }
@@ -58,7 +57,10 @@ final class SharedClusters implements AutoCloseable {
         if (measured) {
             long idleNanos = existing == null ? 0 : clock.nanos() - existing.lastUsedNanos();
             Cluster.pause(workload.idleBeforeRun().minusNanos(idleNanos));
-            settle();
+            Round.settle(
+                    work,
+                    Stream.concat(flotilla.pids().stream(), kafka.pids().stream())
+                            .toList());
         }
         Workload.Figure figure = workload.run(cluster, round);
         if (workload.readsOnly()) {
@@ -67,18 +69,6 @@ final class SharedClusters implements AutoCloseable {
             cluster.deleteTopic(topic);
         }
         return figure;
-    }
-
-    /** Waits for the previous round's writeback and JIT compilation, so that they do not affect the next. */
-    private void settle() throws IOException {
-        flotilla.syncFileSystem();
-        for (int i = 0; i < QUIET_SAMPLES_MAX; i++) {
-            double before = flotilla.cpuSeconds() + kafka.cpuSeconds();
-            Cluster.pause(QUIET_SAMPLE);
-            if (flotilla.cpuSeconds() + kafka.cpuSeconds() - before <= QUIET_CPU_SECONDS) {
-                return;
-            }
-        }
     }
 
     /** Lets {@link #close} delete the data and logs. */

@@ -82,6 +82,23 @@ class ReportTest {
     }
 
     @Test
+    void queueResultsHaveARatioPerPeerAndLeaveTheMainTableAlone() throws IOException {
+        String line = "{'workload':'queue-rf3','variant':'%s','value':%d,'unit':'acks/s','options':['--prefetch=5']}"
+                .replace('\'', '"');
+        var results = read(line.formatted("synced", 90), line.formatted("kafka", 60), line.formatted("rabbitmq", 30));
+        var main = Measurement.read(Path.of("../docs/benchmarks/results.jsonl"));
+
+        String page = Pages.update(Files.readString(Path.of("../docs/benchmarks.md")), results);
+
+        assertThat(page)
+                .containsOnlyOnce("| Queue workload | Metric | `synced` | `kafka` | `rabbitmq` |")
+                .contains("| `queue-rf3` | acks/s | 90 (90–90) **1.50×**, **3.00×** | 60 (60–60) | 30 (30–30) |")
+                .contains("`--rounds=1 --prefetch=5`")
+                .isEqualTo(Pages.update(page, results))
+                .isEqualTo(Pages.update(page, main));
+    }
+
+    @Test
     void roundsWithDifferentOptionsAreNeverMerged() throws IOException {
         var measured = read(produce("synced", 10, "--warm-up=0"), produce("synced", 20, "--warm-up=60"));
 
