@@ -115,7 +115,7 @@ maven() {
 # Filters Maven's output down to modules, test classes, errors and the messages of failed tests.
 progress() {
   local line failing=false class='Tests run: ([0-9]+),.* Time elapsed: ([0-9.]+ s) -- in (.*)'
-  local story='^(scenario|ready|kill|acks|txns|gap|recovery|fault|leaders|outage|target|errors|expected|report|anomaly|verdict|kept|base:|image:) ?'
+  local story='^(scenario|ready|kill|acks|txns|jobs|gap|recovery|fault|leaders|outage|target|errors|expected|report|anomaly|verdict|kept|base:|image:) ?'
   local module='^.INFO. Building (flotilla-[a-z-]+) .*(.[0-9]+/[0-9]+.)$'
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then

@@ -125,7 +125,7 @@ public final class Availability {
                 ? send.outcome() == SendOutcome.ACKED
                 : op.type() == OpType.OK
                         && !workload.isTransform()
-                        && op.f() == (workload.isGroup() ? Act.COMMIT : Act.POLL);
+                        && op.f() == (workload.isGroup() ? Act.COMMIT : workload.isQueue() ? Act.RECEIVE : Act.POLL);
     }
 
     private void add(Lane lane, Stall stall) {

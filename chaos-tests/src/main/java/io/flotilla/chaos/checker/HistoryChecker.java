@@ -30,6 +30,7 @@ public final class HistoryChecker {
         ReplicaContents.check(history, findings);
         Groups.check(history, findings);
         Optional<String> transactions = Transactions.check(history, findings);
+        List<String> queues = QueueRules.check(history, findings);
         Availability availability = new Availability(history);
         availability.check(history, findings);
         Expectations.check(history, statistics, findings);
@@ -45,6 +46,7 @@ public final class HistoryChecker {
         List<Anomaly> examples = findings.examples().stream()
                 .filter(anomaly -> !legal.contains(anomaly.kind()))
                 .toList();
-        return new Verdict(counts, expected, examples, statistics, availability, history.clientErrors(), transactions);
+        return new Verdict(
+                counts, expected, examples, statistics, availability, history.clientErrors(), transactions, queues);
     }
 }

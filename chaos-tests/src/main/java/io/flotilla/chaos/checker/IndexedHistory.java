@@ -46,7 +46,7 @@ final class IndexedHistory {
         switch (op.f()) {
             case SEND -> indexSend(op);
             case CLIENT -> op.mops().forEach(mop -> workloads.put(op.process(), ((Mop.Client) mop).workload()));
-            case POLL -> indexPoll(op);
+            case POLL, RECEIVE, DEAD_LETTERS -> indexPoll(op);
             case END_OFFSETS -> indexEndOffsets(op);
             default -> {
                 // Other checks read the remaining operations.
@@ -75,7 +75,7 @@ final class IndexedHistory {
             boolean last = finalRead
                     .filter(finalRead -> finalRead.process() == op.process())
                     .isPresent();
-            op.mops().forEach(mop -> {
+            op.mops().stream().filter(Mop.Read.class::isInstance).forEach(mop -> {
                 Mop.Read read = (Mop.Read) mop;
                 PartitionHistory partition = partition(read.key());
                 partition.read(read.offset(), read.value(), op.idx());

@@ -18,6 +18,7 @@ import java.util.StringJoiner;
  * @param expected by kind, the number of anomalies that result from a loss that the scenario expects
  * @param examples the first few anomalies of each kind
  * @param transactions how many had each outcome; empty without a transactional workload
+ * @param queues for each queue workload, how many jobs had each outcome
  */
 public record Verdict(
         Map<AnomalyKind, Integer> counts,
@@ -26,7 +27,8 @@ public record Verdict(
         Statistics statistics,
         Availability availability,
         List<Op> clientErrors,
-        Optional<String> transactions) {
+        Optional<String> transactions,
+        List<String> queues) {
     private static final double SECOND = 1e9;
 
     public boolean holds() {
@@ -40,6 +42,7 @@ public record Verdict(
                 "acks        %,d records acknowledged, %,d unknown, %,d refused; %,d reads%n",
                 statistics.acked(), statistics.unknown(), statistics.notApplied(), statistics.reads());
         transactions.ifPresent(outcomes -> out.printf("txns        %s%n", outcomes));
+        queues.forEach(outcomes -> out.printf("jobs        %s%n", outcomes));
         out.printf(
                 "gap         longest between two acks of one partition: %.2f s (%s, at %.1f s)%n",
                 gap.nanos() / SECOND, gap.key(), gap.beganNanos() / SECOND);

@@ -5,6 +5,7 @@ import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import io.flotilla.chaos.history.Workload;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
@@ -85,6 +86,8 @@ final class Progress {
                 lastConsumed.merge(new Flow(client.workload, read.key()), read.offset(), Math::max);
             } else if (mop instanceof Mop.Position commit && op.f() == Act.COMMIT && op.type() == OpType.OK) {
                 lastConsumed.merge(new Flow(client.workload, commit.key()), commit.offset() - 1, Math::max);
+            } else if (mop instanceof Mop.Ack ack && ack.type() == Mop.AckType.ACCEPT) {
+                lastConsumed.merge(new Flow(client.workload, ack.key()), Collections.max(ack.offsets()), Math::max);
             } else if (mop instanceof Mop.Send send) {
                 unknownOutcome |= send.outcome() == Mop.SendOutcome.UNKNOWN && op.tNanos() > resetNanos;
                 if (send.outcome() == Mop.SendOutcome.ACKED && client.invokedNanos > markNanos) {

@@ -6,6 +6,7 @@ import io.flotilla.chaos.history.Workload;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.model.id.InternalTopics;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
@@ -51,15 +52,28 @@ public enum Target {
         @Override
         public Victim find(Admin admin, String topic, RandomGenerator random) {
             String id = Workload.KAFKA_TRANSFER.transactionalId(topic, random.nextInt(2));
-            String stateTopic = InternalTopics.TRANSACTION_STATE;
-            List<PartitionDescription> partitions = Objects.requireNonNull(
-                            admin.describeTopics(List.of(stateTopic)).get(stateTopic))
-                    .partitions();
-            return new Victim(
-                    partitions
-                            .get(InternalTopic.partitionOf(id, partitions.size()))
-                            .leader(),
-                    "coordinator of " + id);
+            return new Victim(coordinator(admin, InternalTopics.TRANSACTION_STATE, id), "coordinator of " + id);
+        }
+    },
+    /** The coordinator of the share group of a stub workload. */
+    SHARE_COORDINATOR {
+        @Override
+        public Victim find(Admin admin, String topic, RandomGenerator random) {
+            String group = (random.nextBoolean() ? Workload.QUEUE : Workload.ORDERED_QUEUE).shareGroup(topic);
+            return new Victim(coordinator(admin, InternalTopics.CONSUMER_OFFSETS, group), "coordinator of " + group);
+        }
+    },
+    /** A broker that coordinates neither of those groups. Every broker serves a worker of each. */
+    SERVING_BROKER {
+        @Override
+        public Victim find(Admin admin, String topic, RandomGenerator random) {
+            List<Integer> brokers =
+                    new ArrayList<>(Health.epochs(admin.describeCluster()).keySet());
+            for (Workload queue : List.of(Workload.QUEUE, Workload.ORDERED_QUEUE)) {
+                brokers.remove(
+                        Integer.valueOf(coordinator(admin, InternalTopics.CONSUMER_OFFSETS, queue.shareGroup(topic))));
+            }
+            return new Victim(brokers.get(random.nextInt(brokers.size())), "serving broker of two workers");
         }
     };
 
@@ -77,4 +91,11 @@ public enum Target {
 
     /** @throws io.flotilla.model.error.FlotillaException if a request fails */
     public abstract Victim find(Admin admin, String topic, RandomGenerator random);
+
+    static int coordinator(Admin admin, String stateTopic, String id) {
+        List<PartitionDescription> partitions = Objects.requireNonNull(
+                        admin.describeTopics(List.of(stateTopic)).get(stateTopic))
+                .partitions();
+        return partitions.get(InternalTopic.partitionOf(id, partitions.size())).leader();
+    }
 }

@@ -45,6 +45,23 @@ public sealed interface Mop {
     /** A consumer's position, a committed offset or a reported end offset. */
     record Position(String key, long offset) implements AtOffset {}
 
+    /** What a queue's worker does with a job. */
+    enum AckType {
+        ACCEPT,
+        RELEASE,
+        REJECT
+    }
+
+    /** A worker's acknowledgements of one type for one partition. */
+    record Ack(String key, AckType type, List<Long> offsets) implements Mop {
+        public Ack {
+            offsets = List.copyOf(offsets);
+        }
+    }
+
+    /** The state epoch in which a share partition locked the records of a RECEIVE. */
+    record StateEpoch(String key, long epoch) implements Mop {}
+
     /** The leader of a partition, or of the quorum if the key is {@link #CONTROLLER}. */
     record Leader(String key, int node, long epoch) implements Mop {
         /** The key of the metadata quorum. */

@@ -40,6 +40,16 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         STABLE_OFFSETS,
         /** The committed offsets of a transform workload's group after the load has stopped. */
         COMMITTED_OFFSETS,
+        /** A queue's worker asks for jobs. INFO if the request failed, which can leave jobs locked. */
+        RECEIVE,
+        /** A worker acknowledges jobs. OK lists those that were confirmed; after INFO, its successor retries. */
+        ACKNOWLEDGE,
+        /** A worker dies, and never acknowledges the jobs of its last RECEIVE. */
+        ABANDON,
+        /** Records of a queue's dead-letter topic, each with the partition and offset of its original. */
+        DEAD_LETTERS,
+        /** After the load: OK if a queue's workers found it empty for longer than a lock lasts, otherwise FAIL. */
+        DRAIN,
         /** The scenario's requirements, recorded before the run starts. */
         EXPECT,
         /** A consumer that started after healing has read every partition from offset 0 to the given position. */

@@ -22,7 +22,8 @@ import java.util.Set;
  * {@code ["node",n]}, {@code ["digest",key,node,start,end,sha256]}, optionally followed by an error,
  * {@code ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}, optionally followed by
  * {@code faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]},
- * {@code ["fault",name,[nodes],detail,survivable]}, {@code ["client",workload]}, {@code ["failure",message]}.
+ * {@code ["fault",name,[nodes],detail,survivable]}, {@code ["client",workload]}, {@code ["failure",message]},
+ * {@code ["ack",key,type,[offsets]]}, {@code ["state_epoch",key,epoch]}.
  */
 final class OpLines {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -61,6 +62,10 @@ final class OpLines {
             array(json, "read", read.key(), read.offset(), read.value());
         } else if (mop instanceof Mop.Position position) {
             array(json, "position", position.key(), position.offset());
+        } else if (mop instanceof Mop.Ack ack) {
+            array(json, "ack", ack.key(), lower(ack.type()), ack.offsets());
+        } else if (mop instanceof Mop.StateEpoch state) {
+            array(json, "state_epoch", state.key(), state.epoch());
         } else if (mop instanceof Mop.Leader leader) {
             array(json, "leader", leader.key(), leader.node(), leader.epoch());
         } else if (mop instanceof Mop.Node node) {
@@ -139,6 +144,8 @@ final class OpLines {
             case "send" -> send(mop);
             case "read" -> new Mop.Read(key(mop), number(mop, 2), number(mop, 3));
             case "position" -> new Mop.Position(key(mop), number(mop, 2));
+            case "ack" -> ack(mop);
+            case "state_epoch" -> new Mop.StateEpoch(key(mop), number(mop, 2));
             case "leader" -> new Mop.Leader(key(mop), (int) number(mop, 2), number(mop, 3));
             case "node" -> new Mop.Node((int) number(mop, 1));
             case "digest" ->
@@ -176,6 +183,14 @@ final class OpLines {
                 (int) number(mop, 6),
                 (int) number(mop, 7),
                 rules);
+    }
+
+    private static Mop ack(JsonNode mop) {
+        List<Long> offsets = new ArrayList<>();
+        for (int i = 0; i < mop.required(3).size(); i++) {
+            offsets.add(number(mop.get(3), i));
+        }
+        return new Mop.Ack(key(mop), Mop.AckType.valueOf(upper(mop.required(2))), offsets);
     }
 
     private static Mop fault(JsonNode mop) {

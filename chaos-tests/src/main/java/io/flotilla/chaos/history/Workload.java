@@ -31,11 +31,26 @@ public enum Workload {
     /** As {@link #TRANSFER}, using Kafka's Java client. */
     KAFKA_TRANSFER,
     /** As {@link #TRANSFORM}, using Kafka's Java client. */
-    KAFKA_TRANSFORM;
+    KAFKA_TRANSFORM,
+    /** The workers of a share group, using Receive and Acknowledge through a generated stub. */
+    QUEUE,
+    /** As {@link #QUEUE}, in a second share group that is ordered by key. */
+    ORDERED_QUEUE,
+    /** The workers of a third share group, using the Java QueueConsumer. */
+    QUEUE_CONSUMER;
 
     /** Whether it is a group that records its assignments and commits. */
     public boolean isGroup() {
         return this == GROUP || this == CONSUME || this == KAFKA_GROUP;
+    }
+
+    public boolean isQueue() {
+        return this == QUEUE || this == ORDERED_QUEUE || this == QUEUE_CONSUMER;
+    }
+
+    /** The share group of a queue workload. */
+    public String shareGroup(String topic) {
+        return topic + "-" + this;
     }
 
     public boolean isTransform() {
@@ -53,7 +68,7 @@ public enum Workload {
 
     /** Whether partitions move between its processes, so that one process need not read a partition continuously. */
     public boolean rebalances() {
-        return isGroup() || isTransform();
+        return isGroup() || isTransform() || isQueue();
     }
 
     /** Whether it works on every partition all the time, so that a lack of progress is an outage. */

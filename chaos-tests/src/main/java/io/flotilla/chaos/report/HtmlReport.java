@@ -93,6 +93,7 @@ public final class HtmlReport {
                 "<dl><dt>Records<dd>%,d acknowledged, %,d with unknown outcome, %,d rejected; %,d reads",
                 statistics.acked(), statistics.unknown(), statistics.notApplied(), statistics.reads());
         verdict.transactions().ifPresent(outcomes -> html.add("<dt>Transactions<dd>%s", outcomes));
+        verdict.queues().forEach(outcomes -> html.add("<dt>Jobs<dd>%s", outcomes));
         html.add("<dt>Faults<dd>%d", verdict.availability().faults().size());
         html.add(
                 "<dt>Leader changes<dd>%d of partitions, %d of the controller",

@@ -3,6 +3,7 @@ package io.flotilla.chaos.report;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -46,6 +47,10 @@ final class OpText {
             return read.key() + " value " + read.value() + " at " + read.offset();
         } else if (mop instanceof Mop.Position position) {
             return position.key() + (position.offset() < 0 ? "" : " offset " + position.offset());
+        } else if (mop instanceof Mop.Ack ack) {
+            return ack.key() + " " + ack.type().name().toLowerCase(Locale.ROOT) + " " + ack.offsets();
+        } else if (mop instanceof Mop.StateEpoch state) {
+            return state.key() + " state epoch " + state.epoch();
         } else if (mop instanceof Mop.Leader leader) {
             return leader.key() + " node " + leader.node() + " epoch " + leader.epoch();
         } else if (mop instanceof Mop.Fault fault) {

@@ -3,6 +3,8 @@ package io.flotilla.chaos.scenario;
 import static io.flotilla.chaos.fault.Target.ACTIVE_CONTROLLER;
 import static io.flotilla.chaos.fault.Target.GROUP_COORDINATOR;
 import static io.flotilla.chaos.fault.Target.PARTITION_LEADER;
+import static io.flotilla.chaos.fault.Target.SERVING_BROKER;
+import static io.flotilla.chaos.fault.Target.SHARE_COORDINATOR;
 import static io.flotilla.chaos.fault.Target.TRANSACTION_COORDINATOR;
 
 import io.flotilla.chaos.fault.ClockJump;
@@ -79,6 +81,13 @@ public enum Scenario {
                     new Kill(TRANSACTION_COORDINATOR),
                     new NetworkPartition(TRANSACTION_COORDINATOR, Shape.PEERS),
                     new Pause(TRANSACTION_COORDINATOR),
+                    new PowerLoss())),
+    QUEUES(
+            "run 100,000 jobs through kills of workers, their broker, a leader and a coordinator, and a power loss",
+            new Cycle(
+                    new Kill(SERVING_BROKER),
+                    new Kill(PARTITION_LEADER),
+                    new Kill(SHARE_COORDINATOR),
                     new PowerLoss()));
 
     static final int PARTITIONS = 6;
@@ -147,7 +156,7 @@ public enum Scenario {
                 atLeast(replicas, faults, 0, 0);
             case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS, KAFKA_KILL_LEADER ->
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
-            case TRANSACTIONS -> atLeast(replicas, faults, 1, 0);
+            case TRANSACTIONS, QUEUES -> atLeast(replicas, faults, 1, 0);
             case CLOCK_JUMP -> atLeast(replicas, faults, 0, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
             case POWER_LOSS_REPLICATED -> atLeast(replicas, faults, 0, 0, Rule.LOSS_EXPECTED);
             case REASSIGNMENT ->

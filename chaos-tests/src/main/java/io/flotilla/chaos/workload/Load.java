@@ -34,6 +34,7 @@ final class Load {
     private final AtomicLong acked = new AtomicLong();
     private final AtomicLong unknownOutcomes = new AtomicLong();
     private final Set<String> awaited = new ConcurrentSkipListSet<>();
+    private volatile long jobs;
     private volatile boolean ending;
 
     Load(String bootstrapServer, String topic, int partitions, HistoryWriter history, boolean transactional) {
@@ -202,6 +203,15 @@ final class Load {
 
     long acked() {
         return acked.get();
+    }
+
+    /** Makes the producers send larger bursts until this many records are acknowledged. */
+    void requireJobs(long count) {
+        jobs = count;
+    }
+
+    boolean needsJobs() {
+        return acked() < jobs;
     }
 
     long unknownOutcomes() {

@@ -1,5 +1,6 @@
 package io.flotilla.chaos.workload;
 
+import io.flotilla.chaos.history.Job;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.TopicPartition;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +13,7 @@ final class Payload {
     private Payload() {}
 
     static byte[] key(long value) {
-        return Long.toString(value).getBytes(StandardCharsets.UTF_8);
+        return Long.toString(Job.key(value)).getBytes(StandardCharsets.UTF_8);
     }
 
     static byte[] encode(TopicPartition partition, long value) {

@@ -22,6 +22,9 @@ final class Sender {
     /** Shorter, because with acks=1 a fault loses a record only in the brief time before it is replicated. */
     private static final int ACKS_1_PAUSE_MS_MAX = 20;
 
+    /** Writes a queue scenario's jobs in about the time that its faults take. */
+    private static final int JOBS_BURST_MAX = 40;
+
     private final Load load;
     private final String acks;
     private final SplittableRandom random;
@@ -58,7 +61,14 @@ final class Sender {
         int process = load.newProcess(workload);
         OpType last = OpType.OK;
         while (!load.isEnding() && last != OpType.INFO) {
-            List<TopicPartition> targets = random.ints(1 + random.nextInt(BURST_MAX), 0, partitions.size())
+            List<TopicPartition> targets = random.ints(
+                            1
+                                    + random.nextInt(
+                                            load.needsJobs() && workload != Workload.HASTY
+                                                    ? JOBS_BURST_MAX
+                                                    : BURST_MAX),
+                            0,
+                            partitions.size())
                     .mapToObj(partitions::get)
                     .toList();
             last = load.endSend(process, workload, sendBurst(process, producer, targets));

@@ -1,6 +1,7 @@
 package io.flotilla.chaos.workload;
 
 import io.flotilla.chaos.history.HistoryWriter;
+import io.flotilla.chaos.history.Job;
 import io.flotilla.chaos.history.Workload;
 import io.flotilla.client.Producer;
 import io.flotilla.client.TopicPartition;
@@ -12,9 +13,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -85,6 +88,11 @@ public final class WorkloadCommand implements Callable<Integer> {
     @Option(names = "--readers", defaultValue = "2", description = "default: ${DEFAULT-VALUE}")
     private int readers;
 
+    @Option(
+            names = "--jobs",
+            description = "with a queue workload, stop only after this many records; default: ${DEFAULT-VALUE}")
+    private int jobs = Job.COUNT;
+
     @Option(names = "--acks", defaultValue = "all", description = "all, or 1 (may lose); default: ${DEFAULT-VALUE}")
     private String acks = "all";
 
@@ -104,6 +112,8 @@ public final class WorkloadCommand implements Callable<Integer> {
     private final Clock clock = new SystemClock();
     private final List<Thread> clients = new ArrayList<>();
     private final List<Producer> producers = new ArrayList<>();
+    private final Map<Workload, JobQueue> queues = new EnumMap<>(Workload.class);
+    private final List<Thread> workers = new ArrayList<>();
 
     /** Runs this command without loading the others, so that an earlier release's jars can be on the class path. */
     public static void main(String[] args) {
@@ -121,6 +131,12 @@ public final class WorkloadCommand implements Callable<Integer> {
         try (HistoryWriter writer = new HistoryWriter(history, clock);
                 GrpcBrokers brokers = new GrpcBrokers(bootstrapServer)) {
             Load load = new Load(bootstrapServer, topic, partitions, writer, transactional);
+            for (Workload workload : selected) {
+                if (workload.isQueue()) {
+                    load.requireJobs(jobs);
+                    queues.put(workload, JobQueue.create(load, workload, clock));
+                }
+            }
             SplittableRandom random = new SplittableRandom(seed);
             for (Workload workload : selected) {
                 for (int i = 0; i < clientCount(workload); i++) {
@@ -135,6 +151,10 @@ public final class WorkloadCommand implements Callable<Integer> {
                 client.join();
             }
             producers.forEach(Producer::close);
+            queues.values().forEach(JobQueue::drain);
+            for (Thread worker : workers) {
+                worker.join();
+            }
             if (transactional) {
                 new Bank(load, kafkaConfig).settle(selected, clock);
             }
@@ -154,6 +174,10 @@ public final class WorkloadCommand implements Callable<Integer> {
             throw new CommandLine.ParameterException(
                     spec.commandLine(), "the workloads " + selected + " write nothing; add producer, hasty or publish");
         }
+        if (transactional && selected.stream().anyMatch(Workload::isQueue)) {
+            throw new CommandLine.ParameterException(
+                    spec.commandLine(), "queue workloads cannot run with transactional ones; choose one kind");
+        }
         if (transactional && (partitions < 2 || !Collections.disjoint(selected, PLAIN_WRITERS))) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(),
@@ -168,7 +192,8 @@ public final class WorkloadCommand implements Callable<Integer> {
             case CONSUMER -> readers;
             case REREAD, KAFKA_CONSUMER -> 1;
             case TRANSFER, TRANSFORM, KAFKA_TRANSFER, KAFKA_TRANSFORM -> Bank.PRODUCERS;
-            case GROUP, CONSUME, KAFKA_GROUP -> GROUP_MEMBERS;
+            case GROUP, CONSUME, KAFKA_GROUP, QUEUE, ORDERED_QUEUE -> GROUP_MEMBERS;
+            case QUEUE_CONSUMER -> 2;
             case PUBLISH, KAFKA_PRODUCER -> partitions;
         };
     }
@@ -205,6 +230,14 @@ public final class WorkloadCommand implements Callable<Integer> {
             case TRANSFER, TRANSFORM, KAFKA_TRANSFER, KAFKA_TRANSFORM ->
                 start(name, () -> new Bank(load, kafkaConfig).run(workload, index, random));
             case CONSUME -> start(name, () -> GrpcConsumer.run(load, brokers, index, index == 0, random));
+            case QUEUE, ORDERED_QUEUE, QUEUE_CONSUMER -> {
+                JobQueue queue = Objects.requireNonNull(queues.get(workload));
+                workers.add(startThread(
+                        name,
+                        workload == Workload.QUEUE_CONSUMER
+                                ? new QueueConsumerWorker(queue)
+                                : new GrpcWorker(queue, brokers, index)));
+            }
         }
     }
 
@@ -221,22 +254,26 @@ public final class WorkloadCommand implements Callable<Integer> {
         }
     }
 
-    /** An uncaught exception in a client halts the JVM, because the history would be incomplete. */
     private void start(String name, Runnable client) {
+        clients.add(startThread(name, client));
+    }
+
+    /** An uncaught exception in a client halts the JVM, because the history would be incomplete. */
+    private static Thread startThread(String name, Runnable client) {
         Thread thread = new Thread(client, name);
         thread.setUncaughtExceptionHandler((dead, cause) -> {
             System.err.println(dead.getName() + " died");
             cause.printStackTrace();
             Runtime.getRuntime().halt(3);
         });
-        clients.add(thread);
         thread.start();
+        return thread;
     }
 
     private void awaitEnd(Load load) throws InterruptedException {
         boolean underWay = false;
         long reportedNanos = clock.nanos();
-        while (!Files.exists(until) && !load.isEnding()) {
+        while ((!Files.exists(until) || load.needsJobs()) && !load.isEnding()) {
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
             if (!underWay && load.acked() > 0) {
                 underWay = true;

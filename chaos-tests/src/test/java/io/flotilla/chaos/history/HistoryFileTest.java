@@ -38,7 +38,9 @@ class HistoryFileTest {
                 op(9, OpType.INFO, Act.EXPECT, 10, new Mop.Expectation(3, 0, 1, 2, 4, 5, 6, Set.of(Mop.Rule.values()))),
                 op(10, OpType.OK, Act.FAULT, 11, new Mop.Fault("pause", List.of(1, 3), "leader of t-0", true)),
                 op(11, OpType.INFO, Act.CLIENT, 12, new Mop.Client(Workload.GROUP)),
-                op(12, OpType.INFO, Act.ERROR, 13, new Mop.Failure("two\nlines")));
+                op(12, OpType.INFO, Act.ERROR, 13, new Mop.Failure("two\nlines")),
+                op(13, OpType.OK, Act.RECEIVE, 14, new Mop.Read("t-0", 3, 7), new Mop.StateEpoch("t-0", 2)),
+                op(14, OpType.OK, Act.ACKNOWLEDGE, 15, new Mop.Ack("t-0", Mop.AckType.REJECT, List.of(3L, 5L))));
         Path file = folder.resolve("history.jsonl");
         HistoryFile.write(file, ops);
         assertThat(HistoryFile.read(file)).isEqualTo(ops);
