@@ -99,6 +99,11 @@ public final class Nemesis {
         return injections;
     }
 
+    /** Returns how many records were acknowledged up to the end of the last fault. */
+    public long acked() {
+        return progress.acked();
+    }
+
     /** Returns whether any send has ended with an unknown outcome during a fault. */
     public boolean sawUnknownOutcome() {
         return sawUnknownOutcome;

@@ -28,6 +28,7 @@ final class Progress {
     private long markNanos;
     private long latestNanos;
     private int successfulSends;
+    private long acked;
     private boolean unknownOutcome;
 
     private record Flow(Workload workload, String partition) {}
@@ -89,6 +90,7 @@ final class Progress {
             } else if (mop instanceof Mop.Ack ack && ack.type() == Mop.AckType.ACCEPT) {
                 lastConsumed.merge(new Flow(client.workload, ack.key()), Collections.max(ack.offsets()), Math::max);
             } else if (mop instanceof Mop.Send send) {
+                acked += send.outcome() == Mop.SendOutcome.ACKED ? 1 : 0;
                 unknownOutcome |= send.outcome() == Mop.SendOutcome.UNKNOWN && op.tNanos() > resetNanos;
                 if (send.outcome() == Mop.SendOutcome.ACKED && client.invokedNanos > markNanos) {
                     firstWritten.putIfAbsent(new Flow(client.workload, send.key()), send.offset());
@@ -149,6 +151,11 @@ final class Progress {
 
     int successfulSends() {
         return successfulSends;
+    }
+
+    /** The records acknowledged since the load began. */
+    long acked() {
+        return acked;
     }
 
     boolean sawUnknownOutcome() {

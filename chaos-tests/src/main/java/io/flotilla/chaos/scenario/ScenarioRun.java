@@ -12,6 +12,7 @@ import io.flotilla.chaos.fault.Nemesis;
 import io.flotilla.chaos.fault.RollingUpgrade;
 import io.flotilla.chaos.history.HistoryTail;
 import io.flotilla.chaos.history.HistoryWriter;
+import io.flotilla.chaos.history.Job;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Mop.Rule;
 import io.flotilla.chaos.history.Op;
@@ -198,10 +199,14 @@ public final class ScenarioRun {
         }
     }
 
-    /** Whether to inject more faults: too few so far, or none has yet left a send with an unknown outcome. */
+    /**
+     * Whether to inject more faults: too few so far, none has yet left a send with an unknown outcome, or the queues
+     * need more jobs.
+     */
     private boolean needsMore(Nemesis nemesis) {
         boolean hit = nemesis.sawUnknownOutcome() || expectation().rules().contains(Rule.UNKNOWN_OUTCOMES_OPTIONAL);
-        return nemesis.injections() < minFaults() + (hit ? 0 : MAX_EXTRA_FAULTS);
+        return nemesis.injections() < minFaults() + (hit ? 0 : MAX_EXTRA_FAULTS)
+                || (scenario == Scenario.QUEUES && nemesis.acked() < Job.COUNT);
     }
 
     private void compareReplicas(ContainerCluster cluster, HistoryWriter faults) throws InterruptedException {

@@ -47,6 +47,19 @@ class ProgressTest {
     }
 
     @Test
+    void aQueueMustAcceptAJobWrittenDuringTheFault() {
+        accept(MEMBER, OpType.INFO, Act.CLIENT, new Mop.Client(Workload.QUEUE), 0);
+        write("t-0", 7, 101, 110);
+        write("t-1", 7, 111, 120);
+        accept(MEMBER, OpType.OK, Act.ACKNOWLEDGE, new Mop.Ack("t-0", Mop.AckType.ACCEPT, List.of(7L)), 130);
+        accept(MEMBER, OpType.OK, Act.RECEIVE, new Mop.Read("t-1", 7, 7), 130);
+        accept(MEMBER, OpType.OK, Act.ACKNOWLEDGE, new Mop.Ack("t-1", Mop.AckType.RELEASE, List.of(7L)), 130);
+
+        assertThat(progress.stalled()).isEqualTo("the queue workload is stalled on [t-1]");
+        assertThat(progress.acked()).isEqualTo(2);
+    }
+
+    @Test
     void aNewMarkRequiresNewWrites() {
         write("t-0", 7, 101, 110);
         write("t-1", 7, 111, 120);
