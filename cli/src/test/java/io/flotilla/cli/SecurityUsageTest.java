@@ -40,6 +40,7 @@ class SecurityUsageTest {
             configs --describe --entity-type topics --entity-type users       | 2 | only once
             configs --describe --entity-type topics                           | 1 | --entity-name is missing
             configs --describe --entity-type topics --entity-default=false    | 1 | --entity-name is missing
+            configs --describe --entity-type groups --entity-default          | 1 | groups have no default
             configs --describe --entity-type users --entity-name=             | 2 | non-empty
             configs --alter --entity-type users --add-config max_connections=1          | 1 | --entity-default
             configs --alter --entity-type users --entity-default --add-config a=1       | 1 | producer_byte_rate

@@ -5,6 +5,7 @@ import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.server.config.NodeConfig;
 import java.util.ArrayList;
@@ -24,6 +25,7 @@ final class StaticConfigs implements MetadataListener {
 
     private final int nodeId;
     private final Map<String, String> configs = new TreeMap<>();
+    private final Map<String, String> local = new TreeMap<>();
     private List<String> logged = List.of();
 
     StaticConfigs(NodeConfig config) {
@@ -35,6 +37,11 @@ final class StaticConfigs implements MetadataListener {
                             .isPresent()) {
                 configs.put(setting.key(), setting.value());
             }
+            if (setting.given()
+                    && (setting.key().equals(BrokerConfigKey.MESSAGE_MAX_BYTES.key())
+                            || GroupConfigKey.defaultedBy(setting.key()).isPresent())) {
+                local.put(setting.key(), setting.value());
+            }
         }
     }
 
@@ -43,11 +50,13 @@ final class StaticConfigs implements MetadataListener {
         return new TreeMap<>(configs);
     }
 
-    /** This broker's own message.max.bytes. As in Kafka, it may differ by broker: only the leader checks it. */
+    /** This broker's own message.max.bytes and defaults of group configs. As in Kafka, they may differ by broker. */
     BrokerConfigsImage forBroker() {
-        String key = BrokerConfigKey.MESSAGE_MAX_BYTES.key();
-        return BrokerConfigsImage.EMPTY.with(
-                BrokerConfigsImage.STATIC_LOCAL, key, Optional.ofNullable(configs.get(key)));
+        BrokerConfigsImage image = BrokerConfigsImage.EMPTY;
+        for (Map.Entry<String, String> config : local.entrySet()) {
+            image = image.with(BrokerConfigsImage.STATIC_LOCAL, config.getKey(), Optional.of(config.getValue()));
+        }
+        return image;
     }
 
     @Override

@@ -43,10 +43,12 @@ public final class GroupRequestValidation {
     }
 
     static Optional<FlotillaError> join(JoinParams join, GroupContext context) {
-        return member(join, context).or(() -> subscription(join.subscription()));
+        return member(join, context)
+                .or(() -> sessionTimeout(join.sessionTimeoutMs(), context.settings()))
+                .or(() -> subscription(join.subscription()));
     }
 
-    /** Checks a join except for its subscription. */
+    /** Checks a join except for its session timeout and subscription. */
     static Optional<FlotillaError> member(JoinParams join, GroupContext context) {
         return group(join.group())
                 .or(() -> request(length("the member id", join.memberId(), 1, ID_BYTES_MAX)))
@@ -56,7 +58,6 @@ public final class GroupRequestValidation {
                 .or(() -> request(length("the client id", join.peer().clientId(), 0, ID_BYTES_MAX)))
                 .or(() -> request(negative("member epoch", join.memberEpoch())))
                 .or(() -> request(negative("rebalance timeout", join.rebalanceTimeoutMs())))
-                .or(() -> sessionTimeout(join.sessionTimeoutMs(), context.settings()))
                 .or(() -> assignor(join.assignor(), context));
     }
 

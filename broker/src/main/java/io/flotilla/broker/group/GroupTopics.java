@@ -8,6 +8,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
@@ -21,7 +22,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster's topics at one metadata revision. Immutable, and shared by all offsets partitions of a coordinator. */
+/** The topics and group configs at one metadata revision. Immutable, and shared by a coordinator's partitions. */
 public final class GroupTopics {
     /** Used until the first metadata arrives. */
     public static final GroupTopics NONE = new GroupTopics(MetadataImage.EMPTY, 0);
@@ -47,6 +48,12 @@ public final class GroupTopics {
     /** The cluster's feature level, which determines the record types that the coordinator may write. */
     int featureLevel() {
         return image.featureLevel();
+    }
+
+    /** The value of an integer config that is set on the group, else the default. */
+    int groupConfig(String group, GroupConfigKey key, int defaultValue) {
+        String value = image.groupOverrides(group).get(key.key());
+        return value == null ? defaultValue : Integer.parseInt(value);
     }
 
     boolean has(TopicId id) {

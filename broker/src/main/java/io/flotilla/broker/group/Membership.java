@@ -73,7 +73,9 @@ final class Membership {
     }
 
     /** Handles a KIP-848 heartbeat, which is the only time at which such a member can be reconciled. */
-    void poll(Heartbeat heartbeat, Session session) {
+    void poll(Heartbeat heartbeat, Session session, int sessionTimeoutMs) {
+        StoredMember member = member(group(session), session);
+        rejoin(group(session), session.memberId(), member, member.config().withSessionTimeoutMs(sessionTimeoutMs));
         heartbeat(heartbeat, session);
         if (!group(session).isReconciled(session.memberId())) {
             Reconciliation.run(builder, group(session), context, now.nanos());

@@ -8,6 +8,7 @@ import io.flotilla.broker.group.request.MemberStreamId;
 import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.GroupConfigKey;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -56,7 +57,8 @@ record PollingMembers(GroupContext context, EventTime now) {
                                 new MemberStreamId(heartbeat.group(), heartbeat.memberId(), Session.POLL),
                                 heartbeat.owned(),
                                 Optional.of(subscription)),
-                        session);
+                        session,
+                        sessionTimeoutMs(heartbeat.group()));
         return builder.build(endPoll(session));
     }
 
@@ -77,10 +79,18 @@ record PollingMembers(GroupContext context, EventTime now) {
                 options.rack(),
                 subscription,
                 options.assignor(),
-                context.settings().kafkaSessionTimeoutMs(),
+                sessionTimeoutMs(heartbeat.group()),
                 options.rebalanceTimeoutMs(),
                 heartbeat.owned().orElse(List.of()),
                 new JoinParams.Peer(Session.POLL, options.clientId(), options.host()));
+    }
+
+    private int sessionTimeoutMs(String group) {
+        return context.topics()
+                .groupConfig(
+                        group,
+                        GroupConfigKey.CONSUMER_SESSION_TIMEOUT_MS,
+                        context.settings().kafkaSessionTimeoutMs());
     }
 
     private Optional<FlotillaError> validate(JoinParams rejoin, StoredMember member, Session session) {
@@ -113,7 +123,11 @@ record PollingMembers(GroupContext context, EventTime now) {
         session.endPoll();
         Group group = Objects.requireNonNull(context.groups().named(session.group()));
         StoredMember member = Objects.requireNonNull(group.member(session.memberId()));
-        int intervalMs = context.settings().heartbeatIntervalMs();
+        int intervalMs = context.topics()
+                .groupConfig(
+                        session.group(),
+                        GroupConfigKey.CONSUMER_HEARTBEAT_INTERVAL_MS,
+                        context.settings().heartbeatIntervalMs());
         return new Assignment(
                 member.epoch(),
                 context.topics().names(member.assigned()),

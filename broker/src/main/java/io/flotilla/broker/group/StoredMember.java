@@ -62,6 +62,11 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
                     && instanceId.equals(other.instanceId);
         }
 
+        MemberConfig withSessionTimeoutMs(int timeoutMs) {
+            return new MemberConfig(
+                    instanceId, rack, clientId, subscription, assignor, timeoutMs, rebalanceTimeoutMs, classic);
+        }
+
         MemberConfig withSubscription(Subscription now) {
             return new MemberConfig(
                     instanceId, rack, clientId, now, assignor, sessionTimeoutMs, rebalanceTimeoutMs, classic);

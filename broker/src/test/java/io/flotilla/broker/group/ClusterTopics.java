@@ -9,6 +9,7 @@ import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -37,6 +38,10 @@ final class ClusterTopics {
 
     ClusterTopics atFeatureLevel(int level) {
         return become(image.withFeatureLevel(level));
+    }
+
+    ClusterTopics configure(String group, Map<String, String> overrides) {
+        return become(image.withGroupConfigs(group, overrides));
     }
 
     TopicId id(String name) {

@@ -8,6 +8,7 @@ import io.flotilla.broker.group.request.ConsumerHeartbeat;
 import io.flotilla.broker.group.request.GroupState;
 import io.flotilla.model.error.ErrorCode;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -128,6 +129,23 @@ class PollingMembersTest {
 
         assertThat(group.after(44_999).state()).isEqualTo(GroupState.STABLE);
         assertThat(group.after(1).state()).isEqualTo(GroupState.EMPTY);
+    }
+
+    @Test
+    void groupConfigsApplyFromTheNextHeartbeatWithoutARebalance() {
+        int epoch = ownsBills("a");
+        group.topics.configure(
+                GroupFixture.GROUP,
+                Map.of("consumer.session.timeout.ms", "120000", "consumer.heartbeat.interval.ms", "50000"));
+        group.topicsChanged();
+
+        Assignment next = accepted(poll("a", epoch, null));
+
+        assertThat(next.memberEpoch()).isEqualTo(epoch);
+        assertThat(next.heartbeatIntervalMs()).isEqualTo(50_000);
+        assertThat(group.failOver().after(119_999).state()).isEqualTo(GroupState.STABLE);
+        assertThat(group.after(1).state()).isEqualTo(GroupState.EMPTY);
+        assertThat(accepted(poll("b", 0, null)).sessionTimeoutMs()).isEqualTo(120_000);
     }
 
     private int ownsBills(String member) {

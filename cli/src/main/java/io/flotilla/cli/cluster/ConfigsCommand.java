@@ -35,7 +35,7 @@ import picocli.CommandLine.Spec;
 /** Describes and alters dynamic configs and client quotas. */
 @Command(
         name = "configs",
-        description = "Describe or alter dynamic topic and broker configs, and client quotas.",
+        description = "Describe or alter dynamic topic, broker and group configs, and client quotas.",
         mixinStandardHelpOptions = true)
 public final class ConfigsCommand implements Callable<Integer> {
     private static final Pattern SCRAM_KEY = Pattern.compile("(?i)(^|,)\\s*SCRAM-SHA-");
@@ -65,17 +65,21 @@ public final class ConfigsCommand implements Callable<Integer> {
             names = "--entity-type",
             required = true,
             paramLabel = "TYPE",
-            description = "topics, brokers, users or clients; both users and clients for the quotas of a pair")
+            description = "topics, brokers, groups, users or clients; both users and clients for the quotas of a pair")
     private List<EntityType> entityTypes = new ArrayList<>();
 
     enum EntityType {
         TOPICS,
         BROKERS,
+        GROUPS,
         USERS,
         CLIENTS
     }
 
-    @Option(names = "--entity-name", paramLabel = "NAME", description = "topic name, broker id, user or client id")
+    @Option(
+            names = "--entity-name",
+            paramLabel = "NAME",
+            description = "topic name, broker id, group id, user or client id")
     private List<String> entityNames = new ArrayList<>();
 
     @Option(names = "--entity-default", description = "the default of all brokers, users or clients")
@@ -111,7 +115,8 @@ public final class ConfigsCommand implements Callable<Integer> {
     private ConfigResource resource() throws CommandFailure {
         if (entityTypes.size() > 1 || entityNames.size() > 1 || entityDefaults.size() > 1) {
             throw new ParameterException(
-                    spec.commandLine(), "with topics or brokers, each --entity option should be specified only once");
+                    spec.commandLine(),
+                    "with topics, brokers or groups, each --entity option should be specified only once");
         }
         EntityType entityType = entityTypes.get(0);
         String entityName = entityNames.isEmpty() ? "" : entityNames.get(0);
@@ -120,6 +125,10 @@ public final class ConfigsCommand implements Callable<Integer> {
                 throw new CommandFailure("topics have no default entity; new topics inherit the broker defaults: use"
                         + " --entity-type brokers --entity-default");
             }
+            if (entityType == EntityType.GROUPS) {
+                throw new CommandFailure("groups have no default entity; use --entity-name, or set a default such as"
+                        + " group.share.delivery.count.limit in server.properties");
+            }
             return ConfigResource.allBrokers();
         }
         if (entityName.isEmpty()) {
@@ -127,7 +136,12 @@ public final class ConfigsCommand implements Callable<Integer> {
                     "--entity-name is missing" + (entityType == EntityType.BROKERS ? ", or --entity-default" : ""));
         }
         return new ConfigResource(
-                entityType == EntityType.TOPICS ? ConfigResource.Type.TOPIC : ConfigResource.Type.BROKER, entityName);
+                switch (entityType) {
+                    case TOPICS -> ConfigResource.Type.TOPIC;
+                    case GROUPS -> ConfigResource.Type.GROUP;
+                    default -> ConfigResource.Type.BROKER;
+                },
+                entityName);
     }
 
     private int alter(Admin admin, ConfigResource resource) throws CommandFailure {
@@ -198,7 +212,8 @@ public final class ConfigsCommand implements Callable<Integer> {
             throw new CommandFailure("SCRAM credentials are not configs; manage them with 'flotilla users'");
         }
         if (validateOnly) {
-            throw new ParameterException(spec.commandLine(), "--validate-only applies only to topics and brokers");
+            throw new ParameterException(
+                    spec.commandLine(), "--validate-only applies only to topics, brokers and groups");
         }
         Map<String, String> values = new LinkedHashMap<>();
         added().forEach(pair -> values.put(pair.getKey(), pair.getValue()));

@@ -8,6 +8,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.ConfigType;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -57,10 +58,11 @@ import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.jspecify.annotations.Nullable;
 
-/** Describes and alters the configs of topics and brokers. Each resource succeeds or fails independently. */
+/** Describes and alters the configs of topics, brokers and groups. Each resource succeeds or fails independently. */
 record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     private static final byte TOPIC = 2;
     private static final byte BROKER = 4;
+    private static final byte GROUP = 32;
 
     /** One resource of a request; a null value deletes its key. */
     private record Alteration(byte type, String name, Map<String, @Nullable String> changes, ApiError error) {}
@@ -82,6 +84,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                         switch (type) {
                             case TOPIC -> ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC;
                             case BROKER -> ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER;
+                            case GROUP -> ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP;
                             default -> ConfigResourceType.CONFIG_RESOURCE_TYPE_UNSPECIFIED;
                         })
                 .build();
@@ -90,6 +93,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
     static byte source(ConfigSource source) {
         return (switch (source) {
                     case CONFIG_SOURCE_DYNAMIC_TOPIC -> DescribeConfigsResponse.ConfigSource.TOPIC_CONFIG;
+                    case CONFIG_SOURCE_DYNAMIC_GROUP -> DescribeConfigsResponse.ConfigSource.GROUP_CONFIG;
                     case CONFIG_SOURCE_DYNAMIC_BROKER -> DescribeConfigsResponse.ConfigSource.DYNAMIC_BROKER_CONFIG;
                     case CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER ->
                         DescribeConfigsResponse.ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
@@ -105,12 +109,15 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
         return context.currentImage(caller).thenApply(image -> {
             var response = new ListConfigResourcesResponseData();
             Map<Byte, Collection<String>> names = Map.of(
-                    TOPIC, image.topics().byName().keySet(),
+                    GROUP,
+                    image.groupConfigs().keySet(),
+                    TOPIC,
+                    image.topics().byName().keySet(),
                     BROKER,
-                            LiveBroker.all(image).stream()
-                                    .map(broker -> Integer.toString(broker.id()))
-                                    .toList());
-            for (byte type : List.of(BROKER, TOPIC)) {
+                    LiveBroker.all(image).stream()
+                            .map(broker -> Integer.toString(broker.id()))
+                            .toList());
+            for (byte type : List.of(GROUP, BROKER, TOPIC)) {
                 if (request.version() > 0
                         && (body.resourceTypes().isEmpty()
                                 || body.resourceTypes().contains(type))) {
@@ -157,10 +164,20 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
         List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
         for (ConfigEntry entry : found.getEntriesList()) {
             if (keys.isEmpty() || keys.contains(entry.getKey())) {
-                result.configs().add(described(entry, type(resource.resourceType(), entry.getKey()), withSynonyms));
+                result.configs()
+                        .add(described(
+                                forKafkaClients(entry), type(resource.resourceType(), entry.getKey()), withSynonyms));
             }
         }
         return result;
+    }
+
+    /** The default of share.auto.offset.reset depends on the protocol of the group's first consumer. */
+    private static ConfigEntry forKafkaClients(ConfigEntry entry) {
+        return entry.getKey().equals(GroupConfigKey.SHARE_AUTO_OFFSET_RESET.key())
+                        && entry.getValue().isEmpty()
+                ? entry.toBuilder().setValue("latest").build()
+                : entry;
     }
 
     /** As in Kafka, a password is null, and so is a key that is unset and has no default. */
@@ -184,9 +201,11 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
     }
 
     private ConfigType type(byte resourceType, String key) {
-        Optional<ValidValues> dynamic = resourceType == TOPIC
-                ? TopicConfigKey.named(key).map(TopicConfigKey::validValues)
-                : BrokerConfigKey.named(key).map(BrokerConfigKey::validValues);
+        Optional<ValidValues> dynamic = switch (resourceType) {
+            case TOPIC -> TopicConfigKey.named(key).map(TopicConfigKey::validValues);
+            case GROUP -> GroupConfigKey.named(key).map(GroupConfigKey::validValues);
+            default -> BrokerConfigKey.named(key).map(BrokerConfigKey::validValues);
+        };
         return dynamic.map(ValidValues::type)
                 .orElseGet(() -> context.settings().configTypes().getOrDefault(key, ConfigType.STRING));
     }
@@ -218,7 +237,9 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
     }
 
     private static Map<String, String> overrides(byte type, String name, MetadataImage image) {
-        if (type == TOPIC) {
+        if (type == GROUP) {
+            return image.groupOverrides(name);
+        } else if (type == TOPIC) {
             return image.topics()
                     .named(name)
                     .<Map<String, String>>map(TopicImage::configs)
@@ -291,10 +312,13 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
             if (alteration.error().isSuccess()) {
                 ConfigResource resource = resource(alteration.type(), alteration.name());
                 ConfigAlteration.Builder changes = alter.addAlterationsBuilder().setResource(resource);
-                Map<String, @Nullable String> kept = alteration.type() == TOPIC
-                        ? IgnoredConfigs.filterTopic(
-                                alteration.name(), alteration.changes(), image.featureLevel(), context::warn)
-                        : IgnoredConfigs.filterBroker(alteration.name(), alteration.changes(), context::warn);
+                Map<String, @Nullable String> kept = switch (alteration.type()) {
+                    case TOPIC ->
+                        IgnoredConfigs.filterTopic(
+                                alteration.name(), alteration.changes(), image.featureLevel(), context::warn);
+                    case GROUP -> IgnoredConfigs.filterGroup(alteration.changes());
+                    default -> IgnoredConfigs.filterBroker(alteration.name(), alteration.changes(), context::warn);
+                };
                 kept.forEach((key, value) -> {
                     ConfigChange.Builder change = changes.addChangesBuilder().setKey(key);
                     if (value != null) {

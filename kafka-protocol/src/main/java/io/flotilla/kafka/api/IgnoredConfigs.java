@@ -3,6 +3,7 @@ package io.flotilla.kafka.api;
 import io.flotilla.broker.api.admin.ConfigLengths;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.ConfigType;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.TopicConfigKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +60,15 @@ final class IgnoredConfigs {
         kept.entrySet()
                 .removeIf(change -> change.getValue() == null
                         && BrokerConfigKey.named(change.getKey()).isEmpty());
+        return kept;
+    }
+
+    /** The changes to send to the controller. As in Kafka, deleting an unknown key succeeds. */
+    static Map<String, @Nullable String> filterGroup(Map<String, @Nullable String> changes) {
+        Map<String, @Nullable String> kept = new TreeMap<>(changes);
+        kept.entrySet()
+                .removeIf(change -> change.getValue() == null
+                        && GroupConfigKey.named(change.getKey()).isEmpty());
         return kept;
     }
 

@@ -1,6 +1,8 @@
 package io.flotilla.model.image;
 
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
@@ -16,8 +18,8 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     public static final int STATIC_CONTROLLER = -2;
 
     /**
-     * Keys of this broker's server.properties that override the controller's. Never replicated, so no controller
-     * decision may depend on such a key.
+     * Keys of this broker's server.properties that override the controller's, or are defaults of group configs. Never
+     * replicated, so no controller decision may depend on such a key.
      */
     public static final int STATIC_LOCAL = -3;
 
@@ -52,6 +54,15 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
             }
         }
         return defaults;
+    }
+
+    /** The values that groups inherit from this broker's server.properties, by group config name. */
+    public PMap<String, String> groupDefaults() {
+        Map<String, String> defaults = new TreeMap<>();
+        of(STATIC_LOCAL)
+                .forEach((name, value) ->
+                        GroupConfigKey.defaultedBy(name).ifPresent(key -> defaults.put(key.key(), value)));
+        return TreePMap.from(defaults);
     }
 
     /** A copy with only the {@link #STATIC_LOCAL} layer, which a broker keeps when it loads a metadata snapshot. */

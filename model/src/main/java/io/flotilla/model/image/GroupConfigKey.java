@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 
 /**
  * The group configs: Flotilla's own, and all of Kafka 4.3's. Some of those are stored but have no effect. Controller
- * decisions depend on the keys, defaults and ranges, so a change needs a feature level.
+ * decisions depend on the keys and ranges, so a change needs a feature level.
  */
 @SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum GroupConfigKey {
@@ -86,9 +86,17 @@ public enum GroupConfigKey {
             "5000",
             intsFrom(1),
             "time between the heartbeats of a Kafka share consumer"),
+    CONSUMER_SESSION_TIMEOUT_MS(
+            "consumer.session.timeout.ms",
+            "45000",
+            intsFrom(1),
+            "a Kafka consumer with `group.protocol=consumer` is removed after this long without a heartbeat"),
+    CONSUMER_HEARTBEAT_INTERVAL_MS(
+            "consumer.heartbeat.interval.ms",
+            "3000",
+            intsFrom(1),
+            "time between the heartbeats of a Kafka consumer with `group.protocol=consumer`"),
     // The following keys have no effect.
-    CONSUMER_SESSION_TIMEOUT_MS("consumer.session.timeout.ms", "45000", intsFrom(1), "no effect"),
-    CONSUMER_HEARTBEAT_INTERVAL_MS("consumer.heartbeat.interval.ms", "5000", intsFrom(1), "no effect"),
     CONSUMER_ASSIGNMENT_INTERVAL_MS(
             "consumer.assignment.interval.ms", "1000", intsFrom(0), "no effect: tunes Kafka's coordinator"),
     SHARE_ASSIGNMENT_INTERVAL_MS(
@@ -143,6 +151,13 @@ public enum GroupConfigKey {
         return Arrays.stream(values()).filter(k -> k.key.equals(key)).findFirst();
     }
 
+    /** The group config whose default a key of server.properties sets. As in Kafka, it has the prefix "group.". */
+    public static Optional<GroupConfigKey> defaultedBy(String serverKey) {
+        return Arrays.stream(values())
+                .filter(k -> serverKey.equals("group." + k.key))
+                .findFirst();
+    }
+
     /** Returns an error message if no group can have this id. */
     public static Optional<String> validateGroup(String group) {
         int bytes = group.getBytes(StandardCharsets.UTF_8).length;
@@ -157,14 +172,14 @@ public enum GroupConfigKey {
         if (known.isEmpty()) {
             return Optional.of("unknown group config '" + key + "'; the configs that have an effect: "
                     + Arrays.stream(values())
-                            .filter(other -> other.compareTo(CONSUMER_SESSION_TIMEOUT_MS) < 0)
+                            .filter(other -> other.compareTo(CONSUMER_ASSIGNMENT_INTERVAL_MS) < 0)
                             .map(GroupConfigKey::key)
                             .collect(Collectors.joining(", ")));
         }
         return value.flatMap(text -> known.get().validValues.validate(key, text));
     }
 
-    /** Returns an error message if valid configs would make members time out between two heartbeats. */
+    /** Returns an error message if members would time out between two heartbeats. Ignores invalid values. */
     public static Optional<String> conflict(Map<String, String> configs) {
         return conflict(SHARE_SESSION_TIMEOUT_MS, SHARE_HEARTBEAT_INTERVAL_MS, configs)
                 .or(() -> conflict(CONSUMER_SESSION_TIMEOUT_MS, CONSUMER_HEARTBEAT_INTERVAL_MS, configs))
@@ -173,10 +188,14 @@ public enum GroupConfigKey {
 
     private static Optional<String> conflict(
             GroupConfigKey timeout, GroupConfigKey interval, Map<String, String> configs) {
-        return Integer.parseInt(timeout.valueIn(configs)) > Integer.parseInt(interval.valueIn(configs))
-                ? Optional.empty()
-                : Optional.of(timeout.key + "=" + timeout.valueIn(configs) + " must be greater than " + interval.key
-                        + "=" + interval.valueIn(configs));
+        String timeoutMs = timeout.valueIn(configs);
+        String intervalMs = interval.valueIn(configs);
+        return timeout.validValues.contains(timeoutMs)
+                        && interval.validValues.contains(intervalMs)
+                        && Integer.parseInt(timeoutMs) <= Integer.parseInt(intervalMs)
+                ? Optional.of(
+                        timeout.key + "=" + timeoutMs + " must be greater than " + interval.key + "=" + intervalMs)
+                : Optional.empty();
     }
 
     private static final class Values {

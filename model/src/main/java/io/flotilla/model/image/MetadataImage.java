@@ -239,8 +239,8 @@ public record MetadataImage(
 
     /** The group's settings with defaults filled in. */
     public ShareGroupConfig shareGroupConfig(String group) {
-        PMap<String, String> overrides = groupConfigs.get(group);
-        return overrides == null ? ShareGroupConfig.DEFAULT : ShareGroupConfig.of(overrides);
+        Map<String, String> configs = brokerConfigs.groupDefaults().plusAll(groupOverrides(group));
+        return configs.isEmpty() ? ShareGroupConfig.DEFAULT : ShareGroupConfig.of(configs);
     }
 
     private TopicsImage topicsUnder(int level, BrokerConfigsImage configs) {

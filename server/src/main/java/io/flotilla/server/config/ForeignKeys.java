@@ -30,9 +30,9 @@ final class ForeignKeys {
             socket.listen.backlog.size socket.receive.buffer.bytes socket.send.buffer.bytes
             replica.socket.receive.buffer.bytes offsets.load.buffer.size log.cleaner.io.buffer.size
             log.cleaner.io.buffer.load.factor fetch.purgatory.purge.interval.requests
-            producer.purgatory.purge.interval.requests""",
+            producer.purgatory.purge.interval.requests share.fetch.purgatory.purge.interval.requests""",
             "the limit is fixed; see docs/reference/limits.md",
-            "socket.request.max.bytes fetch.max.bytes",
+            "socket.request.max.bytes fetch.max.bytes group.share.max.size group.share.max.share.sessions",
             "Flotilla's replication and quorum have their own timing and sizes",
             """
             replica.fetch.backoff.ms replica.fetch.max.bytes replica.fetch.min.bytes replica.fetch.response.max.bytes
@@ -54,10 +54,24 @@ final class ForeignKeys {
             "broker.id.generation.enable reserved.broker.max.id",
             "__transaction_state has fixed configs",
             "transaction.state.log.min.isr transaction.state.log.segment.bytes",
-            "Flotilla has no share groups",
+            "share groups keep their state in __consumer_offsets, and have no assignor",
             """
+            share.coordinator.append.linger.ms share.coordinator.cached.buffer.max.bytes
+            share.coordinator.cold.partition.snapshot.interval.ms share.coordinator.load.buffer.size
+            share.coordinator.snapshot.update.records.per.snapshot share.coordinator.state.topic.compression.codec
             share.coordinator.state.topic.min.isr share.coordinator.state.topic.num.partitions
-            share.coordinator.state.topic.replication.factor""",
+            share.coordinator.state.topic.prune.interval.ms share.coordinator.state.topic.replication.factor
+            share.coordinator.state.topic.segment.bytes share.coordinator.threads share.coordinator.write.timeout.ms
+            group.share.persister.class.name group.share.initialize.retry.interval.ms group.share.assignors
+            group.share.assignor.offload.enable group.share.assignment.interval.ms""",
+            "group configs have fixed ranges; see docs/reference/configuration.md",
+            """
+            group.share.min.assignment.interval.ms group.share.max.assignment.interval.ms
+            group.share.min.delivery.count.limit group.share.max.delivery.count.limit
+            group.share.min.heartbeat.interval.ms group.share.max.heartbeat.interval.ms
+            group.share.min.partition.max.record.locks group.share.max.partition.max.record.locks
+            group.share.min.record.lock.duration.ms group.share.max.record.lock.duration.ms
+            group.share.min.session.timeout.ms group.share.max.session.timeout.ms""",
             "both of Kafka's consumer protocols are always available",
             "group.coordinator.rebalance.protocols");
 

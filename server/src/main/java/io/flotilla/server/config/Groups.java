@@ -91,6 +91,13 @@ public record Groups(
             problems.add("group.min.session.timeout.ms=" + classic.sessionTimeoutMsMin()
                     + " must be at most group.max.session.timeout.ms=" + classic.sessionTimeoutMsMax());
         }
+        int shareTimeoutMs = properties.number(ServerKey.GROUP_SHARE_SESSION_TIMEOUT_MS);
+        int shareIntervalMs = properties.number(ServerKey.GROUP_SHARE_HEARTBEAT_INTERVAL_MS);
+        if (properties.isValid(ServerKey.GROUP_SHARE_SESSION_TIMEOUT_MS, ServerKey.GROUP_SHARE_HEARTBEAT_INTERVAL_MS)
+                && shareIntervalMs >= shareTimeoutMs) {
+            problems.add("group.share.heartbeat.interval.ms=" + shareIntervalMs
+                    + " must be less than group.share.session.timeout.ms=" + shareTimeoutMs);
+        }
         if (!properties.isValid(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS)) {
             return;
         }

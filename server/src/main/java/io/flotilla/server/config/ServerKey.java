@@ -4,6 +4,7 @@ import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.image.GroupConfigKey;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -494,6 +495,11 @@ public enum ServerKey {
             "2147483647",
             ValueCheck.between(1, Integer.MAX_VALUE),
             "maximum members per group of Kafka's classic protocol"),
+    GROUP_SHARE_RECORD_LOCK_DURATION_MS(GroupConfigKey.SHARE_RECORD_LOCK_DURATION_MS),
+    GROUP_SHARE_PARTITION_MAX_RECORD_LOCKS(GroupConfigKey.SHARE_PARTITION_MAX_RECORD_LOCKS),
+    GROUP_SHARE_DELIVERY_COUNT_LIMIT(GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT),
+    GROUP_SHARE_SESSION_TIMEOUT_MS(GroupConfigKey.SHARE_SESSION_TIMEOUT_MS),
+    GROUP_SHARE_HEARTBEAT_INTERVAL_MS(GroupConfigKey.SHARE_HEARTBEAT_INTERVAL_MS),
     GROUP_COORDINATOR_MAX_GROUPS(
             "group.coordinator.max.groups",
             "20000",
@@ -545,6 +551,14 @@ public enum ServerKey {
     private final @Nullable String defaultValue;
     private final ValueCheck check;
     private final String documentation;
+
+    ServerKey(GroupConfigKey key) {
+        this(
+                "group." + key.key(),
+                key.defaultValue(),
+                ValueCheck.of(key.validValues()),
+                "default of the group config `" + key.key() + "`");
+    }
 
     ServerKey(String key, @Nullable String defaultValue, ValueCheck check, String documentation) {
         this.key = key;

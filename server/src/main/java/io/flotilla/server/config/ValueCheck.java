@@ -1,6 +1,7 @@
 package io.flotilla.server.config;
 
 import io.flotilla.model.image.ConfigType;
+import io.flotilla.model.image.ValidValues;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -29,6 +30,12 @@ interface ValueCheck {
                 return type;
             }
         };
+    }
+
+    static ValueCheck of(ValidValues values) {
+        return typed(
+                values.type(),
+                value -> values.contains(value) ? Optional.empty() : Optional.of("must be " + values.description()));
     }
 
     static ValueCheck any() {

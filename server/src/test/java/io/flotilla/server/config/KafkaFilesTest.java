@@ -177,6 +177,27 @@ class KafkaFilesTest {
         assertThat(load(migrated).listeners().bound("INTERNAL")).isEqualTo(new Endpoint("private", 9093));
     }
 
+    @Test
+    void boundsOfShareGroupConfigsAreIgnoredWithAWarning() throws Exception {
+        assertThat(load(STOCK + "group.share.min.record.lock.duration.ms=1000").remarks())
+                .anyMatch(remark -> remark.contains(
+                        "group.share.min.record.lock.duration.ms has no effect: group configs have fixed ranges"));
+    }
+
+    @Test
+    void defaultsOfShareGroupConfigsAreValidated() {
+        assertThatThrownBy(() ->
+                        load(STOCK + "group.share.record.lock.duration.ms=999\ngroup.share.session.timeout.ms=5000"))
+                .hasMessageContaining("between 1000 and 43200000")
+                .hasMessageContaining("must be less than group.share.session.timeout.ms=5000");
+    }
+
+    @Test
+    void noServerKeyIsIgnored() {
+        assertThat(ServerKey.values())
+                .noneMatch(key -> ForeignKeys.ignoredBecause(key.key()).isPresent());
+    }
+
     private NodeConfig load(String text) throws IOException, ConfigException {
         return NodeConfig.load(file(text), Map.of());
     }

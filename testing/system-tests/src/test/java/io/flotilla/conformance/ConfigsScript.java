@@ -56,8 +56,9 @@ final class ConfigsScript extends KafkaScript {
         admin.createTopics(List.of(topic)).all().get();
         alter("delete.retention.ms", "1", OpType.SET);
         List<ConfigEntry> entries = describe(TOPIC).entries().stream()
-                .filter(entry ->
-                        !List.of("durability", "add.replicas.on.uncordon").contains(entry.name()))
+                .filter(entry -> !List.of(
+                                "durability", "add.replicas.on.uncordon", "errors.deadletterqueue.group.enable")
+                        .contains(entry.name()))
                 .sorted(Comparator.comparing(ConfigEntry::name))
                 .toList();
         entries.forEach(entry -> transcript.add(entry.name() + ": " + entry.type()));

@@ -36,6 +36,7 @@ public abstract class KafkaScript {
         scripts.add(new ConfigsScript());
         scripts.add(new FetchScript());
         scripts.add(new FetchSessionScript());
+        scripts.add(new GroupConfigsScript());
         scripts.add(new GroupsScript());
         scripts.add(new ProduceScript());
         scripts.add(new MigrationScript());

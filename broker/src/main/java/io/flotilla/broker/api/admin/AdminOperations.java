@@ -221,7 +221,7 @@ final class AdminOperations {
         return controller.transferLeadership(request, caller);
     }
 
-    /** Fails if a config is too long, or the request would leave a topic with configs that contradict each other. */
+    /** Fails if a config is too long, or the request would leave a resource with contradictory configs. */
     private CompletionStage<AlterConfigsRequest> checked(AlterConfigsRequest request, CallContext caller) {
         Optional<FlotillaError> tooLong = ConfigLengths.check(request);
         if (tooLong.isPresent()) {
@@ -231,7 +231,7 @@ final class AdminOperations {
             return CompletableFuture.completedFuture(request);
         }
         return revisions.await(1, caller).thenApply(image -> {
-            Optional<FlotillaError> conflict = ConfigConflicts.in(request, image);
+            Optional<FlotillaError> conflict = ConfigConflicts.in(ConfigNormalizer.normalize(request), image);
             if (conflict.isPresent()) {
                 throw conflict.get().exception();
             }

@@ -1,8 +1,10 @@
 package io.flotilla.broker.api.admin;
 
+import com.google.common.base.Ascii;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.CompactionSettings;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -19,6 +21,9 @@ import java.util.Set;
 /**
  * Rejects a min.compaction.lag.ms above max.compaction.lag.ms. Checked on the broker, because a new controller check
  * would change how old commands replay. If concurrent requests still cause a conflict, the minimum wins.
+ *
+ * <p>Also rejects a group's session timeout that does not exceed its heartbeat interval. Only brokers know the defaults
+ * of those.
  */
 final class ConfigConflicts {
     private static final Set<String> KEYS =
@@ -39,23 +44,44 @@ final class ConfigConflicts {
     }
 
     private static boolean isPossible(ConfigAlteration alteration) {
-        return alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC
-                && alteration.getChangesList().stream().anyMatch(change -> KEYS.contains(change.getKey()));
+        return switch (alteration.getResource().getType()) {
+            case CONFIG_RESOURCE_TYPE_TOPIC ->
+                alteration.getChangesList().stream().anyMatch(change -> KEYS.contains(change.getKey()));
+            case CONFIG_RESOURCE_TYPE_GROUP -> true;
+            default -> false;
+        };
     }
 
-    /** The error for the first topic whose configs would conflict after the alteration. */
+    /** The error for the first resource whose configs would conflict after the alteration. */
     static Optional<FlotillaError> in(AlterConfigsRequest request, MetadataImage image) {
         return request.getAlterationsList().stream()
                 .filter(ConfigConflicts::isPossible)
-                .flatMap(alteration -> refusal(alteration.getResource().getName(), altered(alteration, image)).stream())
+                .flatMap(alteration -> refusal(alteration, image).stream())
                 .findFirst();
     }
 
-    private static Map<String, String> altered(ConfigAlteration alteration, MetadataImage image) {
-        Map<String, String> configs = new HashMap<>(image.topics()
-                .named(alteration.getResource().getName())
-                .<Map<String, String>>map(TopicImage::configs)
-                .orElse(Map.of()));
+    private static Optional<FlotillaError> refusal(ConfigAlteration alteration, MetadataImage image) {
+        String name = alteration.getResource().getName();
+        if (alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP) {
+            return GroupConfigKey.conflict(image.brokerConfigs()
+                            .groupDefaults()
+                            .plusAll(altered(image.groupOverrides(name), alteration)))
+                    .map(conflict -> FlotillaError.notApplied(
+                            ErrorCode.INVALID_CONFIG,
+                            "group '" + Ascii.truncate(name, ConfigLengths.CHARS_MAX, "...") + "': " + conflict));
+        }
+        return refusal(
+                name,
+                altered(
+                        image.topics()
+                                .named(name)
+                                .<Map<String, String>>map(TopicImage::configs)
+                                .orElse(Map.of()),
+                        alteration));
+    }
+
+    private static Map<String, String> altered(Map<String, String> before, ConfigAlteration alteration) {
+        Map<String, String> configs = new HashMap<>(before);
         for (ConfigChange change : alteration.getChangesList()) {
             if (change.hasValue()) {
                 configs.put(change.getKey(), change.getValue());

@@ -54,7 +54,7 @@ final class DescribeConfigsHandler {
             case CONFIG_RESOURCE_TYPE_GROUP ->
                 GroupConfigKey.validateGroup(resource.getName())
                         .map(invalid -> refused(ErrorCode.INVALID_REQUEST, invalid))
-                        .orElseGet(() -> group(image.groupOverrides(resource.getName())));
+                        .orElseGet(() -> group(resource.getName(), image));
             default ->
                 refused(
                         ErrorCode.INVALID_REQUEST,
@@ -90,16 +90,19 @@ final class DescribeConfigsHandler {
         return result.addAllEntries(entries.values());
     }
 
-    private static DescribeConfigsResult.Builder group(Map<String, String> overrides) {
-        Map<String, ConfigEntry> entries = new TreeMap<>();
+    private static DescribeConfigsResult.Builder group(String group, MetadataImage image) {
+        Map<String, ConfigEntry.Builder> entries = new TreeMap<>();
         for (GroupConfigKey key : GroupConfigKey.values()) {
-            ConfigSource source = overrides.containsKey(key.key())
-                    ? ConfigSource.CONFIG_SOURCE_DYNAMIC_GROUP
-                    : ConfigSource.CONFIG_SOURCE_DEFAULT;
-            entries.put(
-                    key.key(), entry(key.key(), key.valueIn(overrides), source).build());
+            entries.put(key.key(), entry(key.key(), key.defaultValue(), ConfigSource.CONFIG_SOURCE_DEFAULT));
         }
-        return DescribeConfigsResult.newBuilder().addAllEntries(entries.values());
+        image.brokerConfigs()
+                .groupDefaults()
+                .forEach((key, value) -> entries.put(key, entry(key, value, ConfigSource.CONFIG_SOURCE_STATIC_BROKER)));
+        image.groupOverrides(group)
+                .forEach((key, value) -> entries.put(key, entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_GROUP)));
+        DescribeConfigsResult.Builder result = DescribeConfigsResult.newBuilder();
+        entries.values().forEach(result::addEntries);
+        return result;
     }
 
     private static ConfigEntry clusterDefault(String name, BrokerConfigKey key, BrokerConfigsImage configs) {

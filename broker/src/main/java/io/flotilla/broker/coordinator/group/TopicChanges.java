@@ -11,9 +11,12 @@ import io.flotilla.model.id.PartitionId;
 final class TopicChanges {
     private TopicChanges() {}
 
-    /** Whether the feature level changed, or a topic was created, deleted or given more partitions. */
+    /**
+     * Whether the feature level or a group config changed, or a topic was created, deleted or given more partitions.
+     */
     static boolean affectGroups(MetadataChange change) {
         return change.before().featureLevel() != change.after().featureLevel()
+                || !change.before().groupConfigs().equals(change.after().groupConfigs())
                 || change.delta()
                         .map(delta -> delta.records().stream().anyMatch(record -> changesTopics(record, change)))
                         .orElse(true);

@@ -22,7 +22,7 @@ final class GroupConfigs {
         MetadataImage image = draft.image();
         if (image.featureLevel() < FeatureRange.SHARE_GROUPS) {
             return refused(
-                    ErrorCode.UNSUPPORTED_VERSION,
+                    ErrorCode.INVALID_CONFIG,
                     "group configs need feature level " + FeatureRange.SHARE_GROUPS + " and the cluster is at "
                             + image.featureLevel() + "; upgrade every node, then run 'flotilla features --upgrade'");
         }
@@ -43,10 +43,7 @@ final class GroupConfigs {
         if (after.equals(before)) {
             return Optional.empty();
         }
-        Optional<String> conflict = GroupConfigKey.conflict(after);
-        if (conflict.isPresent()) {
-            return refused(ErrorCode.INVALID_CONFIG, conflict.get());
-        }
+
         if (before.isEmpty() && image.groupConfigs().size() >= GroupConfigKey.GROUPS_MAX) {
             return refused(
                     ErrorCode.POLICY_VIOLATION,

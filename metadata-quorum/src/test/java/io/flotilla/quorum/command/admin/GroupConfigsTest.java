@@ -65,8 +65,7 @@ class GroupConfigsTest {
         "share.auto.offset.reset, by_duration:PT0S, by_duration:-PT1S",
         "share.auto.offset.reset, by_duration:P36500D, by_duration:PT9223372036854775807S",
         "share.auto.offset.reset, by_duration:PT1H, by_duration:1h",
-        "share.heartbeat.interval.ms, 44999, 45000",
-        "share.session.timeout.ms, 5001, 5000",
+        "share.session.timeout.ms, 2147483647, 2147483648",
         "errors.deadletterqueue.topic.name, failed, a/b",
         "errors.deadletterqueue.topic.name, '', __consumer_offsets"
     })

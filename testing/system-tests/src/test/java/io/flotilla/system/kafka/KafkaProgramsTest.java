@@ -211,12 +211,7 @@ class KafkaProgramsTest {
     void kafkasToolsCreateConfigureFillReadAndResetATopic() throws IOException {
         assertThat(tool("TopicCommand --create --topic tools --partitions 2 --config retention.ms=77777777"))
                 .contains("Created topic tools");
-        try (ClientProcess configs = ApacheKafka.start(
-                folder,
-                "kafka.admin.ConfigCommand --alter --topic tools --add-config segment.ms=88888888 --bootstrap-server "
-                        + bootstrap())) {
-            configs.finish();
-        }
+        configTool("--alter --topic tools --add-config segment.ms=88888888");
         assertThat(tool("TopicCommand --describe --topic tools"))
                 .contains("PartitionCount: 2", "ReplicationFactor: 3", "retention.ms=77777777", "segment.ms=88888888");
         Path input = Files.writeString(folder.resolve("input"), "one\ntwo\n");
@@ -228,6 +223,21 @@ class KafkaProgramsTest {
         assertThat(tool("consumer.group.ConsumerGroupCommand --group tools"
                         + " --reset-offsets --to-earliest --all-topics --execute"))
                 .containsPattern("tools +tools +0 +0");
+    }
+
+    @Test
+    void kafkasConfigToolAltersAndDescribesAGroup() throws IOException {
+        assertThat(configTool("--alter --group tuned --add-config share.delivery.count.limit=7,share.ordering=key"))
+                .contains("Completed updating config for group tuned");
+        assertThat(configTool("--describe --entity-type groups"))
+                .contains("Dynamic configs for group tuned", "share.delivery.count.limit=7", "share.ordering=key");
+    }
+
+    private String configTool(String arguments) throws IOException {
+        try (ClientProcess configs = ApacheKafka.start(
+                folder, "kafka.admin.ConfigCommand " + arguments + " --bootstrap-server " + bootstrap())) {
+            return String.join("\n", configs.finish());
+        }
     }
 
     private String tool(String command) throws IOException {

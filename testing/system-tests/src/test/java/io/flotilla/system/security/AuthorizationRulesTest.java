@@ -79,6 +79,8 @@ class AuthorizationRulesTest {
             topic.ALTER: AdminService/CreatePartitions
             topic.DESCRIBE_CONFIGS: AdminService/DescribeConfigs
             topic.ALTER_CONFIGS: AdminService/AlterConfigs
+            group.DESCRIBE_CONFIGS: AdminService/DescribeConfigs group
+            group.ALTER_CONFIGS: AdminService/AlterConfigs group
             group.READ topic.READ: StreamService/Consume, GroupsService/CommitOffsets, GroupsService/ResetOffsets
             group.READ group.DELETE topic.READ: GroupsService/ResetOffsets delete
             group.READ topic.DESCRIBE: GroupsService/Join
@@ -115,6 +117,8 @@ class AuthorizationRulesTest {
             topic.ALTER: CREATE_PARTITIONS
             topic.DESCRIBE_CONFIGS: DESCRIBE_CONFIGS
             topic.ALTER_CONFIGS: ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS
+            group.DESCRIBE_CONFIGS: DESCRIBE_CONFIGS group
+            group.ALTER_CONFIGS: ALTER_CONFIGS group, INCREMENTAL_ALTER_CONFIGS group
             group.READ: SYNC_GROUP, HEARTBEAT, LEAVE_GROUP
             group.READ topic.DESCRIBE: JOIN_GROUP, CONSUMER_GROUP_HEARTBEAT
             group.READ topic.READ: OFFSET_COMMIT

@@ -43,6 +43,11 @@ final class GrpcSamples {
                     "AlterConfigs broker",
                     "alterations { resource { type: CONFIG_RESOURCE_TYPE_BROKER name: '1' }"
                             + " changes { key: 'log.retention.ms' } } validate_only: true"),
+            entry("DescribeConfigs group", "resources { type: CONFIG_RESOURCE_TYPE_GROUP name: '$group' }"),
+            entry(
+                    "AlterConfigs group",
+                    "alterations { resource { type: CONFIG_RESOURCE_TYPE_GROUP name: '$group' }"
+                            + " changes { key: 'share.ordering' } } validate_only: true"),
             entry("UpdateFeatures", "level: 8 validate_only: true"),
             entry("Join", "hello { group: '$group' member_id: 'member' subscription { topics: '$topic' } }"),
             entry("CommitOffsets", "group: '$group' member_epoch: -1 offsets { topic { name: '$topic' } }"),

@@ -87,7 +87,7 @@ final class KafkaSamples {
         Stream.of(fields.split(" ", -1)).forEach(field -> values.put(field, value));
     }
 
-    /** @param variant empty, " all" for no named topics, or " broker" for a broker's configs */
+    /** @param variant empty, " all" for no named topics, or " broker" or " group" for the configs of one */
     ApiMessage request(ApiKeys api, short version, String variant) {
         if (variant.equals(" all")) {
             set(NONE, api + ".topics");
@@ -95,6 +95,10 @@ final class KafkaSamples {
             set(ConfigResource.Type.BROKER.id(), api + ".resource_type");
             set("1", api + ".resource_name");
             set("log.retention.ms", api + ".name");
+        } else if (variant.equals(" group")) {
+            set(ConfigResource.Type.GROUP.id(), api + ".resource_type");
+            set(values.get("group_id"), api + ".resource_name");
+            set("share.record.ttl.ms", api + ".name");
         }
         Struct struct = struct(api, "", api.messageType.requestSchemas()[version]);
         ByteBuffer bytes = ByteBuffer.allocate(struct.sizeOf());
