@@ -34,6 +34,10 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
     private final ScheduledExecutorService loop;
     private final boolean producing;
     private final boolean consuming;
+
+    /** A unary Receive has no later response to hold back, so its request waits instead, before it locks records. */
+    private final boolean delaysRequest;
+
     private final AtomicBoolean wakeUpScheduled = new AtomicBoolean();
 
     /** Event loop only. */
@@ -53,6 +57,7 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
         String method = String.valueOf(call.getMethodDescriptor().getBareMethodName());
         this.producing = PRODUCING.contains(method);
         this.consuming = CONSUMING.contains(method);
+        this.delaysRequest = method.equals("Receive");
     }
 
     ServerCall.Listener<InputStream> start(ServerCallHandler<InputStream, InputStream> next, Metadata headers) {
@@ -89,7 +94,8 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
 
     @Override
     public void request(int messages) {
-        long delayNanos = producing ? quotas.delayNanos(caller, QuotaKey.Type.PRODUCER_BYTE_RATE) : 0;
+        QuotaKey.Type type = producing ? QuotaKey.Type.PRODUCER_BYTE_RATE : QuotaKey.Type.CONSUMER_BYTE_RATE;
+        long delayNanos = producing || delaysRequest ? quotas.delayNanos(caller, type) : 0;
         if (delayNanos == 0) {
             super.request(messages);
         } else {
