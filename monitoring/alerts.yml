@@ -98,6 +98,21 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is over 15 minutes behind on {{ $labels.topic }}"
           runbook: docs/operate/monitoring.md#consumer-lag
+      - alert: FlotillaOldQueueRecord
+        expr: max by (job, group, topic) (flotilla_share_group_oldest_age_seconds) > 900
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} has not finished a record of {{ $labels.topic }} for over 15 minutes"
+          runbook: docs/operate/monitoring.md#old-queue-record
+      - alert: FlotillaQueueRecordsDiscarded
+        expr: >-
+          sum by (job, group, topic) (increase(flotilla_share_group_lost_total[1h])) > 0
+          or sum by (job, group, topic) (increase(flotilla_share_group_dropped_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} has lost or dropped records of {{ $labels.topic }}"
+          runbook: docs/operate/monitoring.md#discarded-queue-records
       - alert: FlotillaOldTransaction
         expr: flotilla_oldest_transaction_age_seconds > 900
         for: 1m

@@ -239,6 +239,45 @@ paths:
           description: All offsets were set.
           content: {application/json: {schema: {$ref: "#/components/schemas/Offsets"}}}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/groups/{group}/receive:
+    parameters:
+      - {name: group, in: path, required: true, description: A share group. Its first request creates it., schema: {type: string}}
+    post:
+      operationId: receive
+      summary: Take records from a work queue, and lock them
+      parameters:
+        - name: encoding
+          in: query
+          description: With base64, keys, values and header values are base64 instead of text.
+          schema: {type: string, enum: [text, base64], default: text}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ReceiveRequest"}
+            example: {topics: [jobs], wait_ms: 20000}
+      responses:
+        "200":
+          description: Each record is delivered again unless it is acknowledged before its lock expires.
+          content: {application/json: {schema: {$ref: "#/components/schemas/ReceiveResponse"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/groups/{group}/acknowledge:
+    parameters:
+      - {name: group, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: acknowledge
+      summary: Accept, release, reject or renew received records
+      description: Safe to retry on any broker.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeRequest"}}}
+      responses:
+        "200":
+          description: Every acknowledgement is durable.
+          content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeResponse"}}}
+        default:
+          description: Some or all acknowledgements failed. Has error, and results unless rejected as a whole.
+          content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeResponse"}}}
   /v1/cluster/log-dirs:
     get:
       operationId: describeLogDirs
@@ -395,6 +434,63 @@ components:
         value: {type: [string, "null"]}
         value_base64: {type: string, contentEncoding: base64, description: Replaces a value that is not UTF-8 or is over 1 MiB with control characters.}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
+    ReceiveRequest:
+      type: object
+      additionalProperties: false
+      required: [topics]
+      properties:
+        topics: {type: array, items: {type: string}, description: 1 to 16. They are tried in this order.}
+        max_records: {type: integer, description: 1 by default and at most 1000.}
+        wait_ms: {type: integer, description: How long to wait for a record; 0 by default and at most 20 s.}
+        lock_ms: {type: integer, description: By default share.record.lock.duration.ms; at most 12 hours.}
+    ReceiveResponse:
+      type: object
+      required: [records]
+      properties:
+        records: {type: array, items: {$ref: "#/components/schemas/ReceivedRecord"}, description: Empty if none became available in time.}
+    ReceivedRecord:
+      type: object
+      required: [receipt, delivery_count, topic, partition, offset, timestamp_ms, headers]
+      properties:
+        receipt: {type: string, description: Identifies this delivery in an acknowledgement.}
+        delivery_count: {type: integer, description: 1 for the first delivery.}
+        topic: {type: string}
+        partition: {type: integer}
+        offset: {type: integer, format: int64}
+        timestamp_ms: {type: integer, format: int64}
+        key: {type: [string, "null"]}
+        key_base64: {type: string, contentEncoding: base64, description: Replaces a key that is not text.}
+        value: {type: [string, "null"]}
+        value_base64: {type: string, contentEncoding: base64, description: Replaces a value that is not text.}
+        headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
+    AcknowledgeRequest:
+      type: object
+      additionalProperties: false
+      required: [acknowledgements]
+      properties:
+        acknowledgements:
+          type: array
+          description: 1 to 10000.
+          items:
+            type: object
+            additionalProperties: false
+            required: [receipt]
+            properties:
+              receipt: {type: string}
+              type: {type: string, enum: [ACCEPT, RELEASE, REJECT, RENEW], default: ACCEPT}
+              delay_ms: {type: integer, description: For RELEASE the wait before the retry; for RENEW the lock's duration. At most 12 hours.}
+              reason: {type: string, description: Why the record failed; for its dead letter. At most 256 bytes.}
+    AcknowledgeResponse:
+      type: object
+      properties:
+        error: {$ref: "#/components/schemas/Error"}
+        results:
+          type: array
+          description: In request order. An entry without an error is durable.
+          items:
+            type: object
+            properties:
+              error: {$ref: "#/components/schemas/Error"}
     TopicList:
       type: object
       required: [topics]

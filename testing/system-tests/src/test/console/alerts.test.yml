@@ -16,3 +16,45 @@ tests:
               summary: A transaction on a has blocked read_committed consumers for over 15 minutes
               runbook: docs/operate/monitoring.md#old-transaction
       - {eval_time: 21m, alertname: FlotillaOldTransaction, exp_alerts: []}
+  - name: a queue record that stays unfinished for 30 minutes in one partition
+    interval: 1m
+    input_series:
+      - series: flotilla_share_group_oldest_age_seconds{group="g",topic="t",partition="0"}
+        values: 0+60x30 0x5
+      - series: flotilla_share_group_oldest_age_seconds{group="g",topic="t",partition="1"}
+        values: 0x36
+    alert_rule_test:
+      - {eval_time: 25m, alertname: FlotillaOldQueueRecord, exp_alerts: []}
+      - eval_time: 27m
+        alertname: FlotillaOldQueueRecord
+        exp_alerts:
+          - exp_labels: {severity: warning, group: g, topic: t}
+            exp_annotations:
+              summary: Share group g has not finished a record of t for over 15 minutes
+              runbook: docs/operate/monitoring.md#old-queue-record
+      - {eval_time: 31m, alertname: FlotillaOldQueueRecord, exp_alerts: []}
+  - name: one group loses a record, one drops a record, and the coordinator of a third moves
+    interval: 1m
+    input_series:
+      - series: flotilla_share_group_lost_total{group="slow",topic="t"}
+        values: 0x5 1x70
+      - series: flotilla_share_group_dropped_total{group="failing",topic="t"}
+        values: 0x5 1x70
+      - series: flotilla_share_group_dropped_total{group="moved",topic="t",instance="a"}
+        values: 7x5
+      - series: flotilla_share_group_dropped_total{group="moved",topic="t",instance="b"}
+        values: _x6 7x70
+    alert_rule_test:
+      - {eval_time: 5m, alertname: FlotillaQueueRecordsDiscarded, exp_alerts: []}
+      - eval_time: 10m
+        alertname: FlotillaQueueRecordsDiscarded
+        exp_alerts:
+          - exp_labels: {severity: warning, group: slow, topic: t}
+            exp_annotations:
+              summary: Share group slow has lost or dropped records of t
+              runbook: docs/operate/monitoring.md#discarded-queue-records
+          - exp_labels: {severity: warning, group: failing, topic: t}
+            exp_annotations:
+              summary: Share group failing has lost or dropped records of t
+              runbook: docs/operate/monitoring.md#discarded-queue-records
+      - {eval_time: 70m, alertname: FlotillaQueueRecordsDiscarded, exp_alerts: []}

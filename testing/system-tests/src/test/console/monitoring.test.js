@@ -37,6 +37,7 @@ before(async () => {
   );
   await cluster.api("topics", { name: "orders", partitions: 3 });
   await eventually(() => cluster.api("groups/billing/offsets", { topic: "orders", offsets: { 0: 0, 1: 0, 2: 0 } }));
+  await eventually(() => cluster.api("groups/workers/receive", { topics: ["orders"] }));
   cluster.client("verifiable-producer", "--topic=orders", "--throughput=20");
 });
 
@@ -67,7 +68,7 @@ test("every alert reads a metric that exists, and names a section of the docs", 
   }
 });
 
-test("an old transaction fires its alert until it ends", () => {
+test("the alerts for transactions and queues fire, and end with their cause", () => {
   execFileSync("promtool", ["test", "rules", join(import.meta.dirname, "alerts.test.yml")]);
 });
 

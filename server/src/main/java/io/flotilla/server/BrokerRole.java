@@ -198,6 +198,7 @@ final class BrokerRole implements AutoCloseable {
                 services.publish,
                 services.transact,
                 services.consume,
+                services.queues,
                 services.metadata,
                 services.groups,
                 services.admin,
@@ -215,7 +216,8 @@ final class BrokerRole implements AutoCloseable {
                 new ClockMetrics(base.clock),
                 broker.groups.metrics(),
                 broker.transactions.metrics(),
-                new GroupLagMetrics(broker.groups.lags()));
+                broker.services.shares.metrics(),
+                new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
     }
 
     /** Ready once the broker is registered and unfenced, unless a disk is stalled. */

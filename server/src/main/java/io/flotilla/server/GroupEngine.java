@@ -7,6 +7,7 @@ import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.group.GroupLagCollector;
 import io.flotilla.broker.api.group.GroupRequestRouter;
 import io.flotilla.broker.api.group.PartitionLagClient;
+import io.flotilla.broker.api.share.ShareLagCollector;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
@@ -99,6 +100,10 @@ final class GroupEngine {
     /** Collects the lag of the groups that this broker coordinates. */
     GroupLagCollector lags() {
         return new GroupLagCollector(shards, new PartitionLagClient(base.peers, base.image));
+    }
+
+    ShareLagCollector shareLags() {
+        return new ShareLagCollector(shards, new PartitionLagClient(base.peers, base.image), base.image, base.clock);
     }
 
     InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {

@@ -14,15 +14,14 @@ import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.queue.DeadLetterPublisher;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.server.metrics.MetricGroup;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.CompletableFuture;
 
 /** The share partitions that this broker leads, and the router with which it reaches those of other brokers. */
 final class ShareEngine {
 
-    private static final int HEAP_FRACTION = 16;
-
-    final ShareQuota quota = new ShareQuota(Runtime.getRuntime().maxMemory() / HEAP_FRACTION);
+    final ShareQuota quota;
     final ShareRouter router;
     final SharePartitionManager partitions;
 
@@ -34,6 +33,7 @@ final class ShareEngine {
 
     ShareEngine(BrokerContext base, GroupEngine groups, InternalTopicCreator offsetsTopic, PublishApi publish) {
         this.base = base;
+        this.quota = new ShareQuota(base.config.groups().quota().shareBytesMax());
         this.channels = new GrpcChannels(base.ports.channels());
         var peers = new GrpcSharePeers(base.config.nodeId(), this::handle, base.ports.lookups(), channels, base.image);
         this.router = new ShareRouter(offsetsTopic, groups.offsetsPartitions, peers, base.image);
@@ -58,6 +58,15 @@ final class ShareEngine {
     /** The service that other brokers call. */
     ServerServiceDefinition internal(ReplicaAdmission admission) {
         return ShareServices.forPeers(handler, admission::checkCluster, base.clock);
+    }
+
+    MetricGroup metrics() {
+        return readings -> {
+            readings.gauge(
+                    "share_partitions_bytes", "Estimated heap of the share partitions led here.", quota.usedBytes());
+            readings.gauge(
+                    "share_partitions_limit_bytes", "The value of share.partitions.max.bytes.", quota.limitBytes());
+        };
     }
 
     void close() {

@@ -19,8 +19,8 @@ public record Groups(
         ClassicSettings classic) {
     private static final int DEFAULT_HEAP_DIVISOR = 16;
 
-    /** Limits on all groups that this broker coordinates. */
-    public record Quota(int groupsMax, long memberBytesMax, long offsetBytesMax) {}
+    /** Limits on all groups that this broker coordinates, and on the share partitions that it leads. */
+    public record Quota(int groupsMax, long memberBytesMax, long offsetBytesMax, long shareBytesMax) {}
 
     /**
      * The storage of committed offsets.
@@ -60,7 +60,8 @@ public record Groups(
                 new Quota(
                         properties.number(ServerKey.GROUP_COORDINATOR_MAX_GROUPS),
                         heapBytes(properties, ServerKey.GROUP_COORDINATOR_MEMBERS_MAX_BYTES),
-                        heapBytes(properties, ServerKey.GROUP_COORDINATOR_OFFSETS_MAX_BYTES)),
+                        heapBytes(properties, ServerKey.GROUP_COORDINATOR_OFFSETS_MAX_BYTES),
+                        heapBytes(properties, ServerKey.SHARE_PARTITIONS_MAX_BYTES)),
                 new ClassicSettings(
                         properties.number(ServerKey.GROUP_MIN_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.GROUP_MAX_SESSION_TIMEOUT_MS),

@@ -38,7 +38,7 @@ public record HttpApiConfig(boolean enabled, Set<String> hosts, int connectionsM
         return Stream.of(text.split(",")).map(String::strip).filter(host -> !host.isEmpty());
     }
 
-    /** The maximum number of server-sent event streams; leaves a quarter of the connections for other requests. */
+    /** The maximum number of event streams and waiting receive requests; leaves a quarter of the connections free. */
     public int tailsMax() {
         return connectionsMax * 3 / 4;
     }

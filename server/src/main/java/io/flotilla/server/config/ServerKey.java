@@ -52,7 +52,7 @@ public enum ServerKey {
             "http.api.max.connections",
             "256",
             ValueCheck.between(2, 100_000),
-            "maximum HTTP API connections; three quarters may be event streams"),
+            "maximum HTTP API connections; three quarters may be event streams or waiting receive requests"),
     LISTENER_SECURITY_PROTOCOL_MAP(
             "listener.security.protocol.map",
             "",
@@ -515,6 +515,12 @@ public enum ServerKey {
             "0",
             ValueCheck.between(0, 1L << 50),
             "heap for the committed offsets of all groups on this broker; 0 means 1/16 of the heap"),
+    SHARE_PARTITIONS_MAX_BYTES(
+            "share.partitions.max.bytes",
+            "0",
+            ValueCheck.between(0, 1L << 50),
+            "heap for the unfinished records of share groups in the partitions that this broker leads; 0 means 1/16 of "
+                    + "the heap"),
     TRANSACTION_STATE_LOG_NUM_PARTITIONS(
             "transaction.state.log.num.partitions",
             "50",

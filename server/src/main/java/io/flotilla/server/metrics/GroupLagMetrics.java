@@ -2,17 +2,24 @@ package io.flotilla.server.metrics;
 
 import io.flotilla.broker.api.group.GroupLag;
 import io.flotilla.broker.api.group.GroupLagCollector;
+import io.flotilla.broker.api.share.ShareLag;
+import io.flotilla.broker.api.share.ShareLagCollector;
+import io.flotilla.broker.share.SharePartitionSummary;
+import io.flotilla.proto.internal.v1.ShareProgress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The lag of the groups that this broker coordinates, measured at each scrape. Thread-safe. */
+/**
+ * The lag of the consumer groups and share groups that this broker coordinates, measured at each scrape. Thread-safe.
+ */
 public final class GroupLagMetrics implements MetricGroup {
     private static final Logger LOG = LoggerFactory.getLogger(GroupLagMetrics.class);
 
@@ -22,15 +29,19 @@ public final class GroupLagMetrics implements MetricGroup {
     private static final double MS_PER_SECOND = 1_000;
 
     private final GroupLagCollector lags;
+    private final ShareLagCollector shareLags;
 
-    public GroupLagMetrics(GroupLagCollector lags) {
+    public GroupLagMetrics(GroupLagCollector lags, ShareLagCollector shareLags) {
         this.lags = lags;
+        this.shareLags = shareLags;
     }
 
     @Override
     public void read(Readings readings) {
+        // Both run at once, so that an unresponsive leader delays the scrape only once.
+        CompletableFuture<List<ShareLag>> shares = shareLags.measure();
         Map<List<String>, List<GroupLag>> byTopic = new LinkedHashMap<>();
-        for (GroupLag lag : measured()) {
+        for (GroupLag lag : await(lags.measure())) {
             byTopic.computeIfAbsent(List.of(lag.group(), lag.topic()), any -> new ArrayList<>())
                     .add(lag);
         }
@@ -45,14 +56,52 @@ public final class GroupLagMetrics implements MetricGroup {
                     labels,
                     ageMs / MS_PER_SECOND);
         });
+        await(shares).forEach(lag -> read(lag, readings));
+    }
+
+    private static void read(ShareLag lag, Readings readings) {
+        SharePartitionSummary stored = lag.stored();
+        ShareProgress counts = stored.progress();
+        Map<String, String> labels = Map.of(
+                "group",
+                lag.group(),
+                "topic",
+                lag.topic(),
+                "partition",
+                Integer.toString(stored.id().partition()));
+        readings.gauge("share_group_locked", "Records that consumers hold.", labels, stored.locked());
+        readings.gauge("share_group_waiting", "Records that wait for a delay or a back-off.", labels, stored.waiting());
+        readings.counter(
+                "share_group_redelivered_total", "Deliveries after a record's first.", labels, counts.getRedelivered());
+        readings.counter(
+                "share_group_dead_lettered_total",
+                "Records written to the dead-letter topic.",
+                labels,
+                counts.getDeadLettered());
+        readings.counter(
+                "share_group_dropped_total", "Failed records that have no dead letter.", labels, counts.getDropped());
+        lag.backlog().ifPresent(backlog -> {
+            readings.gauge("share_group_depth", "Records that a share group has yet to finish.", labels, (double)
+                    backlog.depth());
+            readings.gauge(
+                    "share_group_oldest_age_seconds",
+                    "Age of the oldest unfinished record that is due.",
+                    labels,
+                    backlog.oldestAgeMs() / MS_PER_SECOND);
+            readings.counter(
+                    "share_group_lost_total",
+                    "Records deleted from the log before they were finished.",
+                    labels,
+                    backlog.lost());
+        });
     }
 
     /** Empty on a failure or timeout, so that the scrape still returns the other metrics. */
-    private List<GroupLag> measured() {
+    private static <T> List<T> await(CompletableFuture<List<T>> measured) {
         try {
-            return lags.measure().get(WAIT_MS, TimeUnit.MILLISECONDS);
+            return measured.get(WAIT_MS, TimeUnit.MILLISECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("failed to measure consumer group lag", e);
+            LOG.debug("failed to measure group lag", e);
             return List.of();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -73,6 +73,7 @@ public final class LagMeter {
         private final Partition partition;
         private final long offset;
         private final Consumer<LagResult> result;
+        private long logStart;
 
         Measurement(Partition partition, long offset, Consumer<LagResult> result) {
             this.partition = partition;
@@ -107,7 +108,10 @@ public final class LagMeter {
                     Partition.ANY_EPOCH, from, 1, 1, path.clock().nanos(), Integer.MAX_VALUE);
             partition.fetch(first, ResultCallback.of(response -> read(response, end), error -> {
                 if (mayBeGone && error.code() == ErrorCode.OFFSET_OUT_OF_RANGE) {
-                    find(OffsetSpec.EARLIEST, start -> fetchBatch(start, end, false));
+                    find(OffsetSpec.EARLIEST, start -> {
+                        logStart = start > offset ? start : 0;
+                        fetchBatch(start, end, false);
+                    });
                 } else {
                     fail(error);
                 }
@@ -157,6 +161,7 @@ public final class LagMeter {
         private void complete(long end, long ageMs) {
             result.accept(LagResult.newBuilder()
                     .setLogEndOffset(end)
+                    .setLogStartOffset(logStart)
                     .setAgeMs(Math.max(0, ageMs)) // clocks of leaders differ
                     .build());
         }

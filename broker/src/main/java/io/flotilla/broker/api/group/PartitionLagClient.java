@@ -47,8 +47,23 @@ public final class PartitionLagClient {
         return image.get().topics().partition(offset.partition()).isPresent();
     }
 
-    /** Never fails: partitions without a responsive leader are omitted. */
+    /** Like {@link #measure}, with the results as the API reports them. */
     public CompletableFuture<Map<PartitionOffset, PartitionLag>> of(Collection<PartitionOffset> offsets) {
+        return measure(offsets).thenApply(results -> {
+            Map<PartitionOffset, PartitionLag> found = new TreeMap<>();
+            results.forEach((at, result) -> found.put(
+                    at,
+                    PartitionLag.newBuilder()
+                            .setLogEndOffset(result.getLogEndOffset())
+                            .setRecords(Math.max(0, result.getLogEndOffset() - at.offset()))
+                            .setAgeMs(result.getAgeMs())
+                            .build()));
+            return found;
+        });
+    }
+
+    /** Never fails: partitions without a responsive leader are omitted. */
+    public CompletableFuture<Map<PartitionOffset, LagResult>> measure(Collection<PartitionOffset> offsets) {
         MetadataImage now = image.get();
         Map<Integer, List<PartitionOffset>> byLeader = new TreeMap<>();
         for (PartitionOffset offset : new TreeSet<>(offsets)) {
@@ -58,7 +73,7 @@ public final class PartitionLagClient {
                     .ifPresent(state -> byLeader.computeIfAbsent(state.leader(), any -> new ArrayList<>())
                             .add(offset));
         }
-        List<CompletableFuture<Map<PartitionOffset, PartitionLag>>> calls = new ArrayList<>();
+        List<CompletableFuture<Map<PartitionOffset, LagResult>>> calls = new ArrayList<>();
         byLeader.forEach((leader, all) -> {
             for (int from = 0; from < all.size(); from += OffsetsApi.QUERIES_MAX) {
                 List<PartitionOffset> some = all.subList(from, Math.min(all.size(), from + OffsetsApi.QUERIES_MAX));
@@ -68,7 +83,7 @@ public final class PartitionLagClient {
             }
         });
         return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)).thenApply(done -> {
-            Map<PartitionOffset, PartitionLag> found = new TreeMap<>();
+            Map<PartitionOffset, LagResult> found = new TreeMap<>();
             calls.forEach(call -> found.putAll(call.join()));
             return found;
         });
@@ -83,19 +98,12 @@ public final class PartitionLagClient {
         return peers.measureLag(new PeerClient.Target(leader, now, TIMEOUT_MS), request.build());
     }
 
-    private static Map<PartitionOffset, PartitionLag> lags(List<PartitionOffset> offsets, List<LagResult> results) {
-        Map<PartitionOffset, PartitionLag> found = new TreeMap<>();
+    private static Map<PartitionOffset, LagResult> lags(List<PartitionOffset> offsets, List<LagResult> results) {
+        Map<PartitionOffset, LagResult> found = new TreeMap<>();
         for (int i = 0; i < Math.min(offsets.size(), results.size()); i++) {
             LagResult result = results.get(i);
             if (!result.hasError()) {
-                long end = result.getLogEndOffset();
-                found.put(
-                        offsets.get(i),
-                        PartitionLag.newBuilder()
-                                .setLogEndOffset(end)
-                                .setRecords(Math.max(0, end - offsets.get(i).offset()))
-                                .setAgeMs(result.getAgeMs())
-                                .build());
+                found.put(offsets.get(i), result);
             }
         }
         return found;

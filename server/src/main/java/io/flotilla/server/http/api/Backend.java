@@ -8,12 +8,14 @@ import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
+import io.flotilla.gateway.queue.QueueApi;
 
 /** The parts of a running broker that the HTTP API calls. */
 public record Backend(
         PublishApi publish,
         TransactApi transact,
         ConsumeApi consume,
+        QueueApi queues,
         MetadataApi metadata,
         GroupApi groups,
         AdminApi admin,

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpApi {
     private static final String RECORDS = "/v1/topics/{topic}/records";
     private static final String TRANSACTIONS = "/v1/transactions";
+    private static final String RECEIVE = "/v1/groups/{group}/receive";
 
     private final HttpApiConfig config;
     private final boolean broker;
@@ -53,12 +54,15 @@ public final class HttpApi {
     }
 
     public List<Route> routes() {
-        ReadRoute read = new ReadRoute(config.tailsMax());
+        LongRequests longRequests = new LongRequests(config.tailsMax());
+        ReadRoute read = new ReadRoute(longRequests);
         return List.of(
                 route("POST", RECORDS, List.of("encoding"), PublishRoutes::publish),
                 route("GET", RECORDS, ReadRoute.PARAMETERS, read::read),
                 route("POST", "/v1/topics/{topic}/producer-tokens", List.of(), PublishRoutes::createToken),
                 route("POST", TRANSACTIONS, List.of("encoding"), PublishRoutes::transact),
+                route("POST", RECEIVE, List.of("encoding"), call -> QueueRoutes.receive(call, longRequests)),
+                route("POST", "/v1/groups/{group}/acknowledge", List.of(), QueueRoutes::acknowledge),
                 route("GET", "/v1/topics", List.of(), DescribeRoutes::topics),
                 route("GET", "/v1/topics/{topic}", List.of(), DescribeRoutes::topic),
                 route("POST", "/v1/topics", List.of(), AdminRoutes::createTopic),
@@ -104,11 +108,11 @@ public final class HttpApi {
                                 "a " + method + " request takes no body; use query parameters, or POST to publish");
                     }
                     exchange.admit(caller);
-                    if (path.equals(RECORDS) || path.equals(TRANSACTIONS)) {
+                    if (path.equals(RECORDS) || path.equals(TRANSACTIONS) || path.equals(RECEIVE)) {
                         applyQuota(
                                 exchange,
                                 caller,
-                                method.equals("GET")
+                                method.equals("GET") || path.equals(RECEIVE)
                                         ? QuotaKey.Type.CONSUMER_BYTE_RATE
                                         : QuotaKey.Type.PRODUCER_BYTE_RATE);
                     }

@@ -40,17 +40,22 @@ final class LargeRecordJson extends AbstractIterator<ByteString> {
     static Optional<LargeRecordJson> of(ReadResponse response, boolean base64) {
         return EncodedRecord.in(response)
                 .or(() -> response.getRecordsList().stream()
-                        .filter(record -> record.getSerializedSize() > SMALL_RECORD_BYTES_MAX)
+                        .filter(LargeRecordJson::isLarge)
                         .findFirst()
                         .map(EncodedRecord::of))
-                .map(record -> new LargeRecordJson(record, base64));
+                .map(record -> new LargeRecordJson(record, RecordJson.NO_FIELDS, base64));
     }
 
-    private LargeRecordJson(EncodedRecord record, boolean base64) {
+    static boolean isLarge(ConsumedRecord record) {
+        return record.getSerializedSize() > SMALL_RECORD_BYTES_MAX;
+    }
+
+    /** @param leading fields that come before the record's own */
+    LargeRecordJson(EncodedRecord record, Json.Content leading, boolean base64) {
         ConsumedRecord fields = record.fields();
         this.heldBytes = record.sizeBytes();
         this.steps = Iterators.concat(
-                step(json -> RecordJson.writeStart(json, fields)),
+                step(json -> RecordJson.writeStart(json, fields, leading)),
                 bytes("key", fields.hasKey() ? fields.getKey() : null, base64),
                 bytes("value", fields.hasValue() ? fields.getValue() : null, base64),
                 step(json -> json.writeArrayFieldStart("headers")),

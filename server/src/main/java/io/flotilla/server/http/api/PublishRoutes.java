@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 /** Publishes records, runs transactions and creates producer tokens. */
 final class PublishRoutes {
     /** The size of the shortest record in a body: an empty object and a comma. */
-    private static final int RECORD_BYTES_MIN = 3;
+    static final int RECORD_BYTES_MIN = 3;
 
     /** The approximate size of one record's result in the JSON response. */
     private static final int RESULT_BYTES = 96;
@@ -43,7 +43,7 @@ final class PublishRoutes {
                                 response -> respond(call, response)));
     }
 
-    private static void requireUncompressed(ApiCall call) {
+    static void requireUncompressed(ApiCall call) {
         String coding = call.exchange().headers().get("Content-Encoding", "identity");
         if (!coding.equalsIgnoreCase("identity")) {
             throw HttpException.invalid(

@@ -13,7 +13,6 @@ import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -31,12 +30,10 @@ final class ReadRoute {
     private static final Pattern ACCEPTS_EVENTS =
             Pattern.compile("(?i)text/event-stream(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
 
-    private final int tailsMax;
-    private final Semaphore tails;
+    private final LongRequests longRequests;
 
-    ReadRoute(int tailsMax) {
-        this.tailsMax = tailsMax;
-        this.tails = new Semaphore(tailsMax);
+    ReadRoute(LongRequests longRequests) {
+        this.longRequests = longRequests;
     }
 
     void read(ApiCall call) {
@@ -46,11 +43,7 @@ final class ReadRoute {
         boolean base64 = call.base64();
         ReadRequest.Builder request = request(call, tail);
         if (tail) {
-            if (!tails.tryAcquire()) {
-                throw HttpException.overloaded("this node serves " + tailsMax
-                        + " event streams; retry, use another broker or raise http.api.max.connections");
-            }
-            exchange.onFinished(tails::release);
+            longRequests.add(exchange);
         }
         call.then(
                 call.backend()

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Writes consumed records as JSON. A key or value that is not text goes in key_base64 or value_base64. */
 final class RecordJson {
     static final ByteString START = ByteString.copyFromUtf8("{\"records\":[");
+    static final Json.Content NO_FIELDS = json -> {};
 
     /** A larger value with control characters is sent as base64, because each would take six bytes as an escape. */
     private static final int ESCAPED_BYTES_MAX = 1 << 20;
@@ -23,24 +24,31 @@ final class RecordJson {
     static ByteString encode(List<ConsumedRecord> records, boolean base64) {
         return Json.values(json -> {
             for (ConsumedRecord record : records) {
-                writeStart(json, record);
-                writeBytes(json, "key", record.hasKey() ? record.getKey() : null, base64);
-                writeBytes(json, "value", record.hasValue() ? record.getValue() : null, base64);
-                json.writeArrayFieldStart("headers");
-                for (Header header : record.getHeadersList()) {
-                    json.writeStartObject();
-                    json.writeStringField("key", header.getKey());
-                    writeBytes(json, "value", header.hasValue() ? header.getValue() : null, base64);
-                    json.writeEndObject();
-                }
-                json.writeEndArray();
-                json.writeEndObject();
+                write(json, record, NO_FIELDS, base64);
             }
         });
     }
 
-    static void writeStart(JsonGenerator json, ConsumedRecord record) throws IOException {
+    /** @param leading fields that come before the record's own */
+    static void write(JsonGenerator json, ConsumedRecord record, Json.Content leading, boolean base64)
+            throws IOException {
+        writeStart(json, record, leading);
+        writeBytes(json, "key", record.hasKey() ? record.getKey() : null, base64);
+        writeBytes(json, "value", record.hasValue() ? record.getValue() : null, base64);
+        json.writeArrayFieldStart("headers");
+        for (Header header : record.getHeadersList()) {
+            json.writeStartObject();
+            json.writeStringField("key", header.getKey());
+            writeBytes(json, "value", header.hasValue() ? header.getValue() : null, base64);
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeEndObject();
+    }
+
+    static void writeStart(JsonGenerator json, ConsumedRecord record, Json.Content leading) throws IOException {
         json.writeStartObject();
+        leading.writeTo(json);
         json.writeNumberField("partition", record.getPartition());
         json.writeNumberField("offset", record.getOffset());
         json.writeNumberField("timestamp_ms", record.getTimestampMs());

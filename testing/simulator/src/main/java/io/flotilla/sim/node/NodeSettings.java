@@ -80,6 +80,7 @@ public record NodeSettings(
                 Map.entry("transaction.state.log.replication.factor", "3"),
                 Map.entry("transaction.coordinator.max.bytes", unlimited),
                 Map.entry("group.coordinator.members.max.bytes", unlimited),
+                Map.entry("share.partitions.max.bytes", unlimited),
                 Map.entry("group.coordinator.offsets.max.bytes", unlimited));
         try {
             return NodeConfig.of(CLUSTER_ID, ServerProperties.of(CLUSTER_ID, entries, Map.of()));
