@@ -103,3 +103,4 @@ check_node
 install_kafka_clients
 install_grpcurl
 command -v curl >/dev/null || (ensure_debian_packages curl) || skip "the curl example" "curl is missing"
+command -v jq >/dev/null || (ensure_debian_packages jq) || skip "the curl worker" "jq is missing"

@@ -17,6 +17,7 @@ import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Repository;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.system.support.TcpProxy;
 import io.flotilla.system.support.TestCluster;
@@ -53,11 +54,18 @@ class StubLanguagesTest {
     private static final String PYTHON_MEMBER = "/usr/bin/python3 testing/system-tests/src/test/clients/member.py ";
     private static final String NODE_MEMBER = "node testing/system-tests/src/test/clients/member.cjs ";
     private static final Map<String, String> TOOL_PROBES = Map.of(
-            "python", "/usr/bin/python3 -c 'import flotilla.v1.stream_pb2_grpc'",
-            "node", "node -e 'require.resolve(\"@grpc/grpc-js\")'",
-            "java", "java -version",
-            "grpcurl", "grpcurl -version",
-            "curl", "curl --version");
+            "python",
+            "/usr/bin/python3 -c 'import flotilla.v1.stream_pb2_grpc'",
+            "node",
+            "node -e 'require.resolve(\"@grpc/grpc-js\")'",
+            "java",
+            "java -version",
+            "grpcurl",
+            "grpcurl -version",
+            "curl",
+            "curl --version",
+            "jq",
+            "jq --version");
     private static final int PARTITIONS = 6;
     private static final int RECORDS = 100_000;
     private static final int QUARTER = RECORDS / 4;
@@ -94,7 +102,7 @@ class StubLanguagesTest {
     void examplesProduceConsumeAndCommit(String language, String key, String group) throws IOException {
         require(language);
         List<String> commands = readmeCommands(language).stream()
-                .filter(command -> !command.contains("transform"))
+                .filter(command -> !command.contains("transform") && !command.contains("worker"))
                 .toList();
         assertThat(commands).hasSize(2);
         for (String command : commands) {
@@ -111,11 +119,53 @@ class StubLanguagesTest {
     @CsvSource({"grpcurl, NotFound, cGFpZA==", "curl, 404, paid"})
     void exampleScriptsPublishAndRead(String tool, String notFound, String value) throws IOException {
         require(tool);
-        List<String> commands = readmeCommands(tool);
+        List<String> commands = readmeCommands(tool).stream()
+                .filter(command -> !command.contains("worker"))
+                .toList();
         assertThat(commands).hasSize(1);
         assertFails(commands.get(0), notFound);
         CLUSTER.createTopic(tool, 3, 3);
         assertThat(run(commands.get(0))).containsIgnoringWhitespaces("\"value\":\"" + value + "\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"python, python, NOT_FOUND", "curl, jq, UNKNOWN_TOPIC"})
+    void exampleWorkersRunEachJobOnceAndAcceptIt(String directory, String tool, String notFound) throws IOException {
+        require(tool);
+        String name = directory + "-jobs";
+        String command = readmeCommands(directory).stream()
+                .filter(line -> line.contains("worker"))
+                .findFirst()
+                .orElseThrow()
+                .replace(directory + " workers", name + " " + name);
+        assertThat(Files.readAllLines(Repository.ROOT.resolve(command.replaceAll(".*(examples/\\S+).*", "$1"))))
+                .hasSizeLessThanOrEqualTo(20);
+        assertFails(command, notFound);
+        CLUSTER.createTopic(name, 3, 3);
+        List<ClientProcess> workers = List.of(start(command), start(command));
+        PublishRequest.Builder jobs = PublishRequest.newBuilder().setTopic(name);
+        IntStream.range(0, 12)
+                .forEach(n ->
+                        jobs.addRecordsBuilder().setPartition(n % 3).setValue(ByteString.copyFromUtf8("job-" + n)));
+
+        try (var client = new StubClient(CLUSTER.client(2))) {
+            assertThat(client.streams().publish(jobs.build()).hasError()).isFalse();
+        }
+
+        Await.until("all jobs are accepted", TIMEOUT, () -> {
+            workers.forEach(ClientProcess::assertRunning);
+            return workers.stream().mapToInt(worker -> worker.output().size()).sum() >= 12
+                    && IntStream.rangeClosed(1, 3)
+                            .mapToObj(id -> Scrape.of(CLUSTER.http(id)))
+                            .anyMatch(scrape -> IntStream.range(0, 3)
+                                    .mapToObj(partition -> QueueClient.series("depth", name, partition))
+                                    .allMatch(depth -> scrape.has(depth) && scrape.value(depth) == 0));
+        });
+        assertThat(workers.stream().flatMap(worker -> worker.output().stream()))
+                .containsExactlyInAnyOrderElementsOf(IntStream.range(0, 12)
+                        .mapToObj(n -> "job-" + n + " attempt 1")
+                        .toList());
+        assertThat(workers).allSatisfy(worker -> assertThat(worker.errors()).isEmpty());
     }
 
     @Test

@@ -83,6 +83,8 @@ class AuthorizationRulesTest {
             group.ALTER_CONFIGS: AdminService/AlterConfigs group
             group.READ topic.READ: StreamService/Consume, GroupsService/CommitOffsets, GroupsService/ResetOffsets
             group.READ group.DELETE topic.READ: GroupsService/ResetOffsets delete
+            group.READ topic.READ: StreamService/Receive, StreamService/ReceiveStream
+            group.READ: StreamService/Acknowledge
             group.READ topic.DESCRIBE: GroupsService/Join
             group.DESCRIBE: GroupsService/FindCoordinators, GroupsService/DescribeGroups
             group.DESCRIBE topic.DESCRIBE: GroupsService/FetchOffsets
@@ -146,7 +148,8 @@ class AuthorizationRulesTest {
             topic.CREATE: POST /v1/topics
             topic.DELETE: DELETE /v1/topics/{topic}
             topic.DESCRIBE_CONFIGS: GET /v1/topics/{topic}/configs
-            group.READ topic.READ: POST /v1/groups/{group}/offsets
+            group.READ topic.READ: POST /v1/groups/{group}/offsets, POST /v1/groups/{group}/receive
+            group.READ: POST /v1/groups/{group}/acknowledge
             cluster.DESCRIBE shows=voters: GET /v1/cluster quorum
             topic.DESCRIBE shows=subject: GET /v1/topics
             group.DESCRIBE shows=subject: GET /v1/groups
@@ -336,11 +339,13 @@ class AuthorizationRulesTest {
             case "POST /v1/transactions" ->
                 "{'transactional_id':'subject','sequence':1,'topics':[{'topic':'subject','records':[{'value':'v'}]}]}";
             case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
+            case "POST /v1/groups/{group}/receive" -> "{'topics':['subject']}";
+            case "POST /v1/groups/{group}/acknowledge" -> "{'acknowledgements':[{}]}";
             default -> request[0].equals("POST") ? "{}" : "";
         };
         Scrape.Response response = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
         boolean admitted = response.status() == 200
-                || Stream.of("TOPIC_ALREADY_EXISTS", "COORDINATOR_LOAD_IN_PROGRESS")
+                || Stream.of("TOPIC_ALREADY_EXISTS", "COORDINATOR_LOAD_IN_PROGRESS", "the receipt is malformed")
                         .anyMatch(response.body()::contains);
         Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
         if (response.status() == 401) {

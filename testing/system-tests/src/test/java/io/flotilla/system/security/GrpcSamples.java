@@ -56,6 +56,7 @@ final class GrpcSamples {
             entry("Produce", "topic { name: '$topic' } acks: ACKS_ALL"),
             entry("Publish", "topic: '$topic' records { value: 'v' }"),
             entry("PublishStream", "topic: '$topic' records { value: 'v' }"),
+            entry("ReceiveStream", "subscribe { group: '$group' topics: '$topic' }"),
             entry("InitTransactions", "transactional_id: '$topic' timeout_ms: 60000"),
             entry("EndTransaction", "producer { transactional_id: '$topic' }"),
             entry("DescribeTransaction", "transactional_id: '$topic'"),

@@ -1,0 +1,18 @@
+#!/usr/bin/env bash
+# Prints the jobs of a work queue, until Ctrl-C. Needs jq, and a broker with http.api.enable=true.
+set -euo pipefail
+broker=${1:?usage: worker.sh HOST:HTTP_PORT TOPIC GROUP} topic=${2:?missing TOPIC} group=${3:?missing GROUP}
+url=http://$broker/v1/groups/$group
+
+while response=$(curl -sS --fail-with-body "$url/receive" -d '{"topics": ["'"$topic"'"], "wait_ms": 20000}'); do
+  receipt=$(jq -r '.records[].receipt' <<<"$response")
+  [ -n "$receipt" ] || continue
+
+  # If the worker dies here, the lock expires and another worker gets the job.
+  jq -r '.records[] | "\(.value) attempt \(.delivery_count)"' <<<"$response"
+
+  result=$(curl -sS --fail-with-body "$url/acknowledge" -d '{"acknowledgements": [{"receipt": "'"$receipt"'"}]}') ||
+    echo "the job may run again: $result" >&2
+done
+echo "$response" >&2
+exit 1

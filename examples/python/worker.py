@@ -1,0 +1,18 @@
+"""Prints the jobs of a work queue. Start any number. Usage: worker.py BROKER TOPIC GROUP"""
+
+import sys
+
+import grpc
+from flotilla.v1.stream_pb2 import Acknowledgement, AcknowledgeRequest, ReceiveRequest
+from flotilla.v1.stream_pb2_grpc import StreamServiceStub
+
+broker, topic, group = sys.argv[1:]
+stub = StreamServiceStub(grpc.insecure_channel(broker))
+while True:
+    for job in stub.Receive(ReceiveRequest(group=group, topics=[topic], wait_ms=20_000)).records:
+        # If the worker dies here, the lock expires and another worker gets the job.
+        print(job.record.value.decode(errors="replace"), "attempt", job.delivery_count, flush=True)
+        accept = AcknowledgeRequest(group=group, acknowledgements=[Acknowledgement(receipt=job.receipt)])
+        result = stub.Acknowledge(accept).results[0]
+        if result.HasField("error"):
+            print("the job may run again:", result.error.message, file=sys.stderr)

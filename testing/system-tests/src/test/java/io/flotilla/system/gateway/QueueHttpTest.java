@@ -1,0 +1,161 @@
+package io.flotilla.system.gateway;
+
+import static io.flotilla.system.gateway.QueueClient.record;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.client.NewTopic;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.testkit.FlotillaCluster;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The queue routes of the HTTP API. JSON bodies are validated against the served OpenAPI file. */
+@Timeout(120)
+class QueueHttpTest {
+    @RegisterExtension
+    static final FlotillaCluster CLUSTER = FlotillaCluster.inProcess()
+            .withConfig("offsets.topic.num.partitions", "1")
+            .withConfig("http.api.enable", "true")
+            .withConfig("http.api.max.connections", "12");
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final HttpClient CLIENT = HttpClient.newHttpClient();
+    private static HttpApiSpec spec;
+
+    @BeforeAll
+    static void loadSpec() throws IOException {
+        spec = new HttpApiSpec(
+                Scrape.get(CLUSTER.httpAddress(1), "/v1/openapi.yaml").body());
+    }
+
+    @Test
+    void recordsAreReceivedAndEachReceiptGetsItsResult() throws Exception {
+        CLUSTER.createTopic("jobs", 1);
+        post(200, "/v1/topics/jobs/records", "{'records':[{'key':'k','value':'é'},{'value_base64':'/w=='}]}");
+
+        JsonNode records = post(200, "/v1/groups/g/receive", "{'topics':['jobs'],'max_records':9,'lock_ms':600000}")
+                .get("records");
+        assertThat(records.at("/0/value").asText()).isEqualTo("é");
+        assertThat(records.at("/1/value_base64").asText()).isEqualTo("/w==");
+        assertThat(records.findValuesAsText("topic")).containsExactly("jobs", "jobs");
+        String accept = "{'receipt':" + records.at("/0/receipt") + "}";
+        String release = "{'receipt':" + records.at("/1/receipt") + ",'type':'RELEASE','delay_ms':0,'reason':'busy'}";
+        assertThat(acknowledge(200, accept + "," + release).get("results").toString())
+                .isEqualTo("[{},{}]");
+
+        JsonNode again = post(200, "/v1/groups/g/receive?encoding=base64", "{'topics':['jobs'],'max_records':9}");
+        assertThat(again.findValuesAsText("value")).containsExactly("/w==");
+        assertThat(again.at("/records/0/delivery_count").asInt()).isEqualTo(2);
+        JsonNode partial = acknowledge(409, accept + "," + release);
+        assertThat(partial.at("/results/0").isEmpty()).isTrue();
+        assertThat(partial.at("/results/1/error/reason").asText()).isEqualTo("INVALID_RECORD_STATE");
+        assertThat(post(200, "/v1/groups/g/receive", "{'topics':['jobs']}").get("records"))
+                .isEmpty();
+    }
+
+    @Test
+    void recordAboveTheDefaultGrpcLimitIsStreamed() throws Exception {
+        CLUSTER.createTopic(new NewTopic("large", 1, 1).withConfigs(Map.of("max.message.bytes", "8000000")));
+        post(200, "/v1/topics/large/records", "{'records':[{'value':'" + "x".repeat(5_000_000) + "'}]}");
+
+        JsonNode record =
+                post(200, "/v1/groups/g/receive", "{'topics':['large']}").at("/records/0");
+
+        assertThat(record.get("value").asText().length()).isEqualTo(5_000_000);
+        acknowledge(200, "{'receipt':" + record.get("receipt") + "}");
+    }
+
+    @Test
+    void invalidRequestsNameTheFieldAndTheRemedy() throws Exception {
+        String receive = "/v1/groups/g/receive";
+        assertThat(post(400, receive, "").toString()).contains("the body is empty");
+        assertThat(post(400, receive, "{'topic':'t'}").toString()).contains("unknown field; use topics");
+        assertThat(post(400, receive, "{'topics':'t'}").toString()).contains("use an array");
+        assertThat(post(400, receive, "{'topics':['t'],'wait_ms':20001}").toString())
+                .contains("use 0 to 20000");
+        assertThat(post(404, receive, "{'topics':['missing']}").toString()).contains("missing");
+        assertThat(acknowledge(400, "").toString()).contains("use 1 to 10000");
+        assertThat(acknowledge(400, "{'receipt':'x'}").toString()).contains("malformed");
+        assertThat(acknowledge(400, "{'receipt':'x','type':'NACK'}").toString())
+                .contains("'NACK'; use ACCEPT, RELEASE");
+    }
+
+    @Test
+    void waitingRequestsLeaveConnectionsFreeAndEndWhenTheirClientsDisconnect() throws Exception {
+        CLUSTER.createTopic("idle", 1);
+        String path = "/v1/groups/g/receive";
+        post(200, path, "{'topics':['idle']}");
+        String body = "{\"topics\":[\"idle\"],\"wait_ms\":20000}";
+        String request =
+                "POST " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+        List<Socket> sockets = new ArrayList<>();
+        try {
+            for (int i = 0; i < 10; i++) {
+                var socket = new Socket(
+                        InetAddress.getLoopbackAddress(),
+                        Endpoint.parse(CLUSTER.httpAddress(1)).port());
+                sockets.add(socket);
+                socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+            }
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(15))
+                    .untilAsserted(() -> assertThat(sockets)
+                            .anySatisfy(
+                                    socket -> assertThat(socket.getInputStream().available())
+                                            .isPositive()));
+            assertThat(post(429, path, body).toString()).contains("9 event streams and waiting receive requests");
+            post(200, path, "{'topics':['idle']}");
+            for (Socket socket : sockets) {
+                socket.shutdownOutput();
+                socket.getInputStream().readAllBytes(); // until the broker has closed its side
+            }
+        } finally {
+            for (Socket socket : sockets) {
+                socket.close();
+            }
+        }
+
+        post(200, "/v1/topics/idle/records", "{'records':[{'value':'v'}]}");
+
+        assertThat(post(200, path, body).findValuesAsText("delivery_count")).containsExactly("1");
+    }
+
+    private static JsonNode acknowledge(int status, String acknowledgements) throws Exception {
+        return post(status, "/v1/groups/g/acknowledge", "{'acknowledgements':[" + acknowledgements + "]}");
+    }
+
+    private static JsonNode post(int status, String path, String singleQuoted) throws Exception {
+        String body = singleQuoted.replace('\'', '"');
+        URI uri = URI.create("http://" + CLUSTER.httpAddress(1) + path);
+        if (status == 200) {
+            spec.checkRequest(uri.getPath(), JSON.readTree(body));
+        }
+        HttpResponse<String> response = CLIENT.send(
+                HttpRequest.newBuilder(uri)
+                        .POST(HttpRequest.BodyPublishers.ofString(body))
+                        .build(),
+                HttpResponse.BodyHandlers.ofString());
+        assertThat(response.statusCode()).as(response::body).isEqualTo(status);
+        JsonNode json = JSON.readTree(response.body());
+        spec.checkResponse("POST", uri.getPath(), status, json);
+        return json;
+    }
+}
