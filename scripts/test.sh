@@ -9,13 +9,13 @@
 # The full suite adds the slow tests, all multi-process tests, the examples, the web console, the container tests and the simulator.
 # It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
-#   --all            everything: the full suite with every scenario and mutant, 240 seeds, --kafka, --packages and the quickstart
+#   --all            everything: the full suite with every scenario and mutant, 300 seeds, --kafka, --packages and the quickstart
 #   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 12; default: from the commit hash)
 #   --list           with --share, print what the share holds and run nothing
 #   --fast           leave out the smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
-#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20)
+#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 with share groups
 #   --mutants        also check that the simulator catches known bugs, for three and a half minutes
 #   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker, Flink and a comparison with a Kafka broker
 #   --packages       the full suite, then build the packages from the last commit and install them (check-packages.sh)
@@ -274,6 +274,7 @@ step "compatibility with the releases" logged scripts/check-compatibility.sh
 if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
 if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
 if $full; then step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"; fi
+if $full; then step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"; fi
 if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}" "${mutant_options[@]}"; fi
 # About half of them are caught in this time.
 if $mutants && ! $all; then step "mutants for 3.5 minutes" logged scripts/mutants.sh --minutes 3.5 --least 15; fi

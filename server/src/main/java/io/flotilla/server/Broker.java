@@ -17,6 +17,7 @@ import io.flotilla.broker.metadata.FollowerSettings;
 import io.flotilla.broker.metadata.GrpcMetadataFeed;
 import io.flotilla.broker.metadata.MetadataFollower;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.queue.SharePartitionManager;
 import io.flotilla.broker.registration.BrokerLifecycle;
 import io.flotilla.broker.registration.ControllerClient.Registration;
 import io.flotilla.broker.registration.LifecycleSettings;
@@ -163,6 +164,10 @@ public final class Broker {
 
     public TransactionApi transactionApi() {
         return services.transactions;
+    }
+
+    public SharePartitionManager sharePartitions() {
+        return services.shares.partitions;
     }
 
     public List<ServerServiceDefinition> clientServices() {

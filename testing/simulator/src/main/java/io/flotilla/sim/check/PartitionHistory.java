@@ -31,7 +31,7 @@ public final class PartitionHistory {
     private long claimedHighWatermark;
 
     private final LogTransactions transactions = new LogTransactions();
-    /** Whether any record has had a key, which only those of compacted topics do. */
+    /** Whether any record has had a key, which only jobs and those of compacted topics do. */
     private boolean keyed;
 
     private boolean complete = true;

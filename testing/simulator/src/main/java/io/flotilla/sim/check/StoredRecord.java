@@ -7,6 +7,6 @@ package io.flotilla.sim.check;
  * @param value the number that its producer assigned, unique within the run
  */
 public record StoredRecord(long offset, int key, long value) {
-    /** Only the records of compacted topics have keys. */
+    /** Only jobs and the records of compacted topics have keys. */
     static final int NO_KEY = -1;
 }

@@ -144,6 +144,19 @@ public final class Operator {
                         .putConfigs(TopicConfigKey.MIN_INSYNC_REPLICAS.key(), Integer.toString(minIsr))));
     }
 
+    public void configureGroup(String name, Map<String, String> configs) {
+        AdministrativeOperation.Builder operation = AdministrativeOperation.newBuilder();
+        var alteration = operation
+                .getAlterConfigsBuilder()
+                .addAlterationsBuilder()
+                .setResource(ConfigResource.newBuilder()
+                        .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP)
+                        .setName(name));
+        configs.forEach(
+                (key, value) -> alteration.addChangesBuilder().setKey(key).setValue(value));
+        administer(operation);
+    }
+
     private void alterMinIsr(ConfigResourceType type, String name, OptionalInt minIsr) {
         ConfigChange.Builder change = ConfigChange.newBuilder().setKey(TopicConfigKey.MIN_INSYNC_REPLICAS.key());
         minIsr.ifPresent(value -> change.setValue(Integer.toString(value)));

@@ -46,8 +46,8 @@ public final class SimulatedProducer {
     private final Sender sender;
     private final Inbox inbox;
     private final TopicNames topics = new TopicNames();
-    private final int pauseMsMax;
-    private final int burstMax;
+    private int pauseMsMax;
+    private int burstMax;
     private long nextValue;
     private long inFlight;
     private long failed;
@@ -79,6 +79,12 @@ public final class SimulatedProducer {
         ProduceTransport transport = kafka ? client.kafkaProduces() : client.produces();
         this.sender = new Sender(settings, new Sender.Ports(inbox, client.metadata(), transport, choosers, random));
         process.at(random.nextInt(1_000) * World.MS, this::write);
+    }
+
+    /** Replaces the drawn pace with about 15 records per second, in few requests. */
+    public void slowDown() {
+        pauseMsMax = 800;
+        burstMax = 11;
     }
 
     private ProducerSettings settings() {

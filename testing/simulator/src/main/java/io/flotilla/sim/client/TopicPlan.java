@@ -11,8 +11,11 @@ import java.util.TreeMap;
 
 /** The settings of a topic that a run creates. */
 public record TopicPlan(String name, int partitions, int replicas, int minIsr, Durability durability) {
-    /** The name of the optional compacted topic, the only one whose records have four-byte keys. */
+    /** The name of the optional compacted topic, the only one in which all records have four-byte keys. */
     private static final String COMPACTED = "compacted";
+
+    /** The dead-letter topic of share groups. No client reads it. */
+    public static final TopicPlan DEAD_LETTERS = new TopicPlan("dead-letters", 1, 3, 2, Durability.SYNCED);
 
     /** One or two topics with few partitions, usually with three replicas and min.insync.replicas=2. */
     public static List<TopicPlan> drawn(Random random, int nodes) {
@@ -51,6 +54,9 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
         if (isCompacted(name)) {
             configs.put(TopicConfigKey.CLEANUP_POLICY.key(), "compact");
             configs.put(TopicConfigKey.MIN_CLEANABLE_DIRTY_RATIO.key(), "0.1");
+        }
+        if (equals(DEAD_LETTERS)) {
+            configs.put("errors.deadletterqueue.group.enable", "true");
         }
         return configs;
     }

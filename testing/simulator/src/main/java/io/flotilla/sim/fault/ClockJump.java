@@ -1,7 +1,7 @@
 package io.flotilla.sim.fault;
 
 /** A wall clock jumps, forwards or backwards. */
-final class ClockJump implements Fault {
+record ClockJump(int maxMs) implements Fault {
     @Override
     public String kind() {
         return "clock-jump";
@@ -9,7 +9,7 @@ final class ClockJump implements Fault {
 
     @Override
     public boolean inject(FaultContext context) {
-        context.victim().jumpClock(context.random().nextInt(240_000) - 120_000);
+        context.victim().jumpClock(context.random().nextInt(2 * maxMs) - maxMs);
         return true;
     }
 }

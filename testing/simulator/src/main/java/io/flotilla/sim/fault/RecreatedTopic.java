@@ -1,5 +1,6 @@
 package io.flotilla.sim.fault;
 
+import io.flotilla.sim.client.TopicPlan;
 import java.util.List;
 
 /** Deletes a topic and creates one with the same name. Rare, because the deleted records can no longer be checked. */
@@ -11,11 +12,12 @@ final class RecreatedTopic implements Fault {
         return "topic-recreated";
     }
 
-    /** Skips the first topic, so that one topic lasts for the whole run. */
+    /** Skips the dead letters and the first topic, so that they last for the whole run. */
     @Override
     public boolean inject(FaultContext context) {
         List<String> names = context.image().topics().byName().keySet().stream()
                 .filter(topic -> !context.image().isInternalTopic(topic))
+                .filter(topic -> !topic.equals(TopicPlan.DEAD_LETTERS.name()))
                 .skip(1)
                 .toList();
         if (names.isEmpty()) {

@@ -24,7 +24,7 @@ public final class Swarm {
             new ResetConnections(),
             new FalseRefusal(),
             new SlowMachine(),
-            new ClockJump(),
+            new ClockJump(120_000),
             new FullDisk(),
             DiskFailure.WRITES,
             DiskFailure.SYNCS,
@@ -74,33 +74,49 @@ public final class Swarm {
             new Independent(DiskReplacement.OLDER_COPY, "rolled back disks", 3, 15_000),
             new Independent(new LateTransactionCalls(), "late transaction calls", 1, 10_000));
 
+    /** Only in runs with share groups. */
+    private static final List<Independent> OF_QUEUES = List.of(
+            new Independent(LostCoordinator.OF_GROUPS, "lost share coordinators", 2, 40_000),
+            new Independent(new DeposedLeader(), "deposed share leaders", 2, 40_000),
+            new Independent(new ElectedPreferred(), "moved share leaders", 2, 10_000),
+            new Independent(new LateShareCalls(), "late share calls", 1, 12_000));
+
+    /** Locks and delays follow the leader's clock, so a queue takes as much longer to drain as that is set back. */
+    private static final Fault SMALL_CLOCK_JUMP = new ClockJump(1_000);
+
+    /** The faults that a workload adds. They thin out the others, because it needs many partitions at once. */
+    public enum Focus {
+        NONE,
+        TRANSACTIONS,
+        QUEUES
+    }
+
     private final FaultContext context;
     private final Random random;
 
     private final List<Fault> chosen = new ArrayList<>();
     private final long pauseMsMax;
-    private final boolean withTransactions;
+    private final Focus focus;
     private boolean paused;
     private boolean ended;
 
-    /**
-     * @param withTransactions adds their faults, and thins out the others: a transaction needs many partitions at once
-     */
-    public Swarm(FaultContext context, boolean withTransactions) {
-        this.withTransactions = withTransactions;
+    public Swarm(FaultContext context, Focus focus) {
+        this.focus = focus;
         this.context = context;
         this.random = context.env().world().random("swarm");
         while (chosen.size() < KINDS_MIN) {
             chosen.clear();
             ALL.stream().filter(fault -> random.nextBoolean()).forEach(chosen::add);
         }
-        this.pauseMsMax = (withTransactions ? 2_000L : 500L) << random.nextInt(5);
+        chosen.replaceAll(fault -> focus == Focus.QUEUES && fault instanceof ClockJump ? SMALL_CLOCK_JUMP : fault);
+        this.pauseMsMax = (focus == Focus.NONE ? 500L : 2_000L) << random.nextInt(5);
     }
 
     public static List<String> kinds() {
         return Stream.concat(
                         ALL.stream(),
-                        Stream.concat(INDEPENDENT.stream(), TRANSACTIONAL.stream())
+                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES)
+                                .flatMap(List::stream)
                                 .map(Independent::fault))
                 .map(Fault::kind)
                 .distinct()
@@ -110,9 +126,9 @@ public final class Swarm {
     /** Starts injecting faults, until {@link #end}. */
     public void begin() {
         context.env().world().at(0, this::inject);
-        begin(INDEPENDENT, withTransactions ? 2 : 1);
-        if (withTransactions) {
-            begin(TRANSACTIONAL, 1);
+        begin(INDEPENDENT, focus == Focus.NONE ? 1 : 2);
+        if (focus != Focus.NONE) {
+            begin(focus == Focus.QUEUES ? OF_QUEUES : TRANSACTIONAL, 1);
         }
     }
 

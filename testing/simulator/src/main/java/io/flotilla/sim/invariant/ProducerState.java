@@ -9,6 +9,7 @@ import io.flotilla.model.record.SparseSequence;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.check.StoredBatch;
+import io.flotilla.sim.client.TopicPlan;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -33,7 +34,8 @@ public final class ProducerState implements Predicate {
         for (PartitionId partition : cluster.partitions()) {
             if (cluster.losses().mustKeep(partition)) {
                 for (ReplicaView replica : cluster.replicas(partition)) {
-                    Walk walk = walks.computeIfAbsent(ReplicaId.of(replica), Walk::new);
+                    Walk walk = walks.computeIfAbsent(
+                            ReplicaId.of(replica), id -> new Walk(id, isDeadLetters(cluster, partition)));
                     walk.follow(replica.stored());
                     replica.log()
                             .filter(log -> ActiveRole.hasHealthyLog(replica))
@@ -41,6 +43,15 @@ public final class ProducerState implements Predicate {
                 }
             }
         }
+    }
+
+    private static boolean isDeadLetters(ClusterView cluster, PartitionId partition) {
+        return cluster.controller()
+                .image()
+                .topics()
+                .withId(partition.topic())
+                .filter(topic -> topic.name().equals(TopicPlan.DEAD_LETTERS.name()))
+                .isPresent();
     }
 
     private void verify(ReplicaView replica, PartitionLog log, Walk walk) {
@@ -78,6 +89,8 @@ public final class ProducerState implements Predicate {
 
     private final class Walk extends LogFold {
         private final ReplicaId replica;
+        /** Whether the gateway writes all records, with the values of other producers. */
+        private final boolean copies;
         /** The last batches of each producer's latest epoch, oldest first. */
         private final Map<Long, Deque<StoredBatch>> latest = new TreeMap<>();
 
@@ -86,7 +99,8 @@ public final class ProducerState implements Predicate {
         /** The highest epoch in each producer's markers. */
         private final Map<Long, Integer> markerEpochs = new TreeMap<>();
 
-        Walk(ReplicaId replica) {
+        Walk(ReplicaId replica, boolean copies) {
+            this.copies = copies;
             this.replica = replica;
         }
 
@@ -116,7 +130,9 @@ public final class ProducerState implements Predicate {
             boolean skipsCompacted =
                     cleaned && (!sameEpoch || batch.baseSequence() > expected); // old empty batches are removed
             if (TransactionalProducerIds.contains(batch.producerId())
-                    || batch.records().stream().anyMatch(record -> record.value() < PublishedOnce.FIRST_VALUE)) {
+                    || (!copies
+                            && batch.records().stream()
+                                    .anyMatch(record -> record.value() < PublishedOnce.FIRST_VALUE))) {
                 javaProducers.add(batch.producerId());
             }
             boolean continues = javaProducers.contains(batch.producerId())

@@ -40,6 +40,7 @@ public final class Node implements NodeView {
     private @Nullable NodeWiring run;
     private IncarnationId incarnation = NEVER_RAN;
     private long skewMs;
+    private long jumpsMs;
     private long exits;
     private long cleanings;
     private boolean leaving;
@@ -214,6 +215,7 @@ public final class Node implements NodeView {
     /** Moves the wall clock. */
     public void jumpClock(long ms) {
         skewMs += ms;
+        jumpsMs += Math.abs(ms);
     }
 
     /** Makes threads and disks slower by a factor, 1 for normal. */
@@ -327,6 +329,11 @@ public final class Node implements NodeView {
 
     public long skewMs() {
         return skewMs;
+    }
+
+    /** The sum of the sizes of all jumps of its wall clock. */
+    public long jumpsMs() {
+        return jumpsMs;
     }
 
     // ---- the view for invariant checks ------------------------------------------------------------------------------

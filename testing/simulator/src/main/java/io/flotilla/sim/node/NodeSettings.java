@@ -107,6 +107,11 @@ public record NodeSettings(
                 nodes, voters, disks, loops, SEGMENT_BYTES_MIN, scrub, freeBytesMin, groupPartitions, cleans);
     }
 
+    public NodeSettings withLargerSegments() {
+        return new NodeSettings(
+                nodes, voters, disks, loops, 8 * segmentBytes, scrub, freeBytesMin, groupPartitions, cleans);
+    }
+
     public NodeSettings withCleaning() {
         return new NodeSettings(nodes, voters, disks, loops, segmentBytes, scrub, freeBytesMin, groupPartitions, true);
     }

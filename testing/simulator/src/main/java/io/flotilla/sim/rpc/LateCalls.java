@@ -1,5 +1,6 @@
 package io.flotilla.sim.rpc;
 
+import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.sim.world.OsProcess;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -30,12 +31,13 @@ public final class LateCalls {
 
     private final Map<String, IntConsumer> triggers = new TreeMap<>();
 
-    /** The calls between transaction coordinators and other brokers. */
+    /** The calls of transactions and share groups between brokers. */
     public enum Method {
         ENLIST(TransactionCoordinationServiceGrpc.getEnlistMethod()),
         WRITE_MARKERS(TransactionCoordinationServiceGrpc.getWriteMarkersMethod()),
         RESOLVE(TransactionCoordinationServiceGrpc.getResolveMethod()),
-        FORWARD(TransactionCoordinationServiceGrpc.getForwardTransactionMethod());
+        FORWARD(TransactionCoordinationServiceGrpc.getForwardTransactionMethod()),
+        SHARE(ShareServiceGrpc.getShareMethod());
 
         private final String fullName;
 

@@ -7,6 +7,7 @@ import io.flotilla.sim.client.SimulatedConsumer;
 import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
+import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,6 +27,7 @@ final class Clients {
     private final Optional<Groups> groups;
     private final Optional<GatewayClients> gateway;
     private final Optional<Transactions> transactions;
+    private final Optional<Queues> queues;
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
@@ -34,15 +36,20 @@ final class Clients {
             Random random,
             Optional<Groups> groups,
             Optional<GatewayClients> gateway,
-            Optional<Transactions> transactions) {
+            Optional<Transactions> transactions,
+            Optional<Queues> queues) {
+        this.queues = queues;
         this.transactions = transactions;
         this.gateway = gateway;
         this.groups = groups;
         this.context = context;
-        int count = gateway.isPresent() || transactions.isPresent() ? 1 : 1 + random.nextInt(WRITERS_MAX);
+        int count = gateway.isPresent() || transactions.isPresent() || queues.isPresent()
+                ? 1
+                : 1 + random.nextInt(WRITERS_MAX);
         for (int i = 0; i < count; i++) {
             writers.add(new SimulatedProducer(context, nextHost()));
         }
+        queues.ifPresent(any -> writers.forEach(SimulatedProducer::slowDown));
         reads(context);
     }
 
@@ -60,7 +67,8 @@ final class Clients {
                         IntStream.range(HOST, HOST + hosts),
                         groups.map(Groups::hosts).stream().flatMapToInt(IntStream::of),
                         gateway.stream().flatMapToInt(GatewayClients::hosts),
-                        transactions.stream().flatMapToInt(Transactions::hosts))
+                        transactions.stream().flatMapToInt(Transactions::hosts),
+                        queues.stream().flatMapToInt(Queues::hosts))
                 .flatMapToInt(some -> some)
                 .toArray();
     }
@@ -75,6 +83,10 @@ final class Clients {
 
     Optional<Transactions> transactions() {
         return transactions;
+    }
+
+    Optional<Queues> queues() {
+        return queues;
     }
 
     /** The partitions that the clients use. */

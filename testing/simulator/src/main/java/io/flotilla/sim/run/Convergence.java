@@ -12,6 +12,7 @@ import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.invariant.Liveness;
 import io.flotilla.sim.node.NodeWiring;
+import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ final class Convergence {
     private static final long RESPONSE_NANOS_MAX = 90 * World.SECOND;
     private static final long GROUP_NANOS_MAX = 60 * World.SECOND;
     private static final long TRANSACTION_NANOS_MAX = 60 * World.SECOND;
+    private static final long DRAIN_NANOS_MAX = 90 * World.SECOND;
     /** Longer than the delay of any request. */
     private static final long QUIET_NANOS = 10 * World.SECOND;
 
@@ -78,6 +80,7 @@ final class Convergence {
         clients.transactions().ifPresent(this::await);
         clients.writeFinalRecords(names(liveness.expected(cluster)));
         await("Acknowledged", FINAL_RECORDS_NANOS_MAX, clients::unacknowledged);
+        clients.queues().ifPresent(this::await);
         await("Liveness", RESPONSE_NANOS_MAX, () -> clients.inFlight().or(() -> liveness.missing(cluster)));
     }
 
@@ -87,16 +90,7 @@ final class Convergence {
      * written.
      */
     private void await(Transactions transactions) {
-        List<PartitionId> expected = liveness.expected(cluster);
-        boolean available = true;
-        for (PartitionId partition : cluster.partitions()) {
-            PartitionState state = cluster.partition(partition).orElseThrow();
-            boolean recovered = core.containsAll(state.isr())
-                    && state.isr().size() >= cluster.minIsr(partition)
-                    && !cluster.budget().mayServeCorruption(partition);
-            available &= expected.contains(partition) || recovered;
-        }
-        if (available) {
+        if (isAvailable()) {
             transactions.expectCommits();
             await("TransactionsEnd", TRANSACTION_NANOS_MAX, transactions::uncommitted);
             transactions.kill();
@@ -107,6 +101,39 @@ final class Convergence {
             passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
             transactionsMayHang = true;
         }
+    }
+
+    /**
+     * Unless a partition is allowed to be offline, every queue must drain, and a dead worker's lock must then expire.
+     */
+    private void await(Queues queues) {
+        if (!isAvailable() || transactionsMayHang || !queues.isStateKnown()) {
+            var unused = queues.kill();
+            return;
+        }
+        await(
+                "QueuesDrain",
+                DRAIN_NANOS_MAX,
+                () -> clients.names().stream()
+                        .flatMap(name -> id(name).stream())
+                        .flatMap(partition -> queues.undrained(partition, highWatermark(partition)).stream())
+                        .filter(missing -> isAvailable() && queues.isStateKnown())
+                        .findFirst());
+        queues.onDrained();
+        await("QueuesDrain", Queues.LOCK_NANOS_MAX + QUIET_NANOS, queues.kill());
+    }
+
+    private boolean isAvailable() {
+        List<PartitionId> expected = liveness.expected(cluster);
+        boolean available = true;
+        for (PartitionId partition : cluster.partitions()) {
+            PartitionState state = cluster.partition(partition).orElseThrow();
+            boolean recovered = core.containsAll(state.isr())
+                    && state.isr().size() >= cluster.minIsr(partition)
+                    && !cluster.budget().mayServeCorruption(partition);
+            available &= expected.contains(partition) || recovered;
+        }
+        return available;
     }
 
     private boolean hasOpenTransaction(PartitionId partition) {
@@ -143,6 +170,10 @@ final class Convergence {
     void disconnect(GatewayClients stubs) {
         stubs.kill();
         clients.groups().ifPresent(Groups::kill);
+        awaitRelease();
+    }
+
+    void awaitRelease() {
         await(
                 NodeWiring.MEMORY_RELEASED,
                 RELEASE_NANOS_MAX,

@@ -1,6 +1,7 @@
 package io.flotilla.sim.run;
 
 import io.flotilla.sim.check.Violation;
+import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.Map;
 import java.util.Optional;
@@ -31,6 +32,7 @@ public record Outcome(
     private static final long ACKED_MIN = 300;
     private static final long LEADER_CHANGES_MIN = 2;
     private static final long TRANSACTIONS_MIN = 20;
+    private static final long ACCEPTED_MIN = 200;
     private static final int FAULT_KINDS_MIN = 3;
 
     public Outcome {
@@ -65,6 +67,7 @@ public record Outcome(
                 && counts.getOrDefault(PROMISED, 0L) > 0
                 && counts.getOrDefault(LEADER_CHANGES_UNDER_FAULTS, 0L) >= LEADER_CHANGES_MIN
                 && counts.getOrDefault(Transactions.COMMITTED, TRANSACTIONS_MIN) >= TRANSACTIONS_MIN
+                && counts.getOrDefault(Queues.ACCEPTED, ACCEPTED_MIN) >= ACCEPTED_MIN
                 && faults.size() >= FAULT_KINDS_MIN;
     }
 }

@@ -23,6 +23,8 @@ import io.flotilla.sim.invariant.PublishedOnce;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
+import io.flotilla.sim.queue.QueueChecker;
+import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.TransactionChecker;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.world.Trace;
@@ -43,11 +45,14 @@ import org.jspecify.annotations.Nullable;
  * the cluster to converge.
  */
 public final class Simulation {
-    /** The length of the fault phase, including the initial {@code CALM_NANOS} without faults. */
+    /**
+     * The length of the fault phase, including the initial {@code CALM_NANOS} without faults. Half with share groups.
+     */
     public static final long FAULTS_NANOS = 120 * World.SECOND;
 
     private static final long CALM_NANOS = 6 * World.SECOND;
     private static final int WHOLE_LOG_EVENTS = 100;
+    private static final int WHOLE_LOG_EVENTS_WITH_QUEUES = 1_000;
     /** The minimum free space in some runs. The disk-full fault leaves less, so such nodes reject writes early. */
     private static final long RESERVE_BYTES = 4_000;
 
@@ -112,7 +117,7 @@ public final class Simulation {
         listen();
         List<TopicPlan> plans = workload.topics(random, settings.nodes().size());
         plans.forEach(operator::want);
-        this.topics = plans.size() + workload.internalTopics();
+        this.topics = plans.size() + workload.internalTopics() + (workload.queues() ? 1 : 0);
         List<PartitionName> names =
                 plans.stream().flatMap(plan -> plan.names().stream()).toList();
         List<Endpoint> bootstrap =
@@ -136,7 +141,8 @@ public final class Simulation {
                         .filter(each -> workload.grouped())
                         .map(each -> new Groups(context, each, workload.stubs())),
                 gateway,
-                transactionChecker.map(each -> new Transactions(context, each)));
+                transactionChecker.map(each -> new Transactions(context, each, !workload.queues())),
+                workload.queues() ? Optional.of(queues(context)) : Optional.empty());
         this.staleCoordinator = groupChecker
                 .filter(each -> workload.stale())
                 .map(each -> new StaleCoordinator(
@@ -144,7 +150,17 @@ public final class Simulation {
         this.degradedNode = new DegradedNode(cluster, context, this::passUntil);
         this.faultContext =
                 new FaultContext(cluster.env(), cluster.machines(), operator, cluster.budget(), clients.machines());
-        this.swarm = new Swarm(faultContext, workload.transactional());
+        this.swarm = new Swarm(faultContext, workload.focus());
+    }
+
+    private Queues queues(ClientContext context) {
+        var checker = new QueueChecker(
+                cluster,
+                world.random("share groups"),
+                () -> cluster.machines().stream().mapToLong(Node::jumpsMs).sum());
+        predicates.add(checker);
+        operator.want(TopicPlan.DEAD_LETTERS);
+        return new Queues(context, checker, cluster, operator);
     }
 
     /**
@@ -180,14 +196,15 @@ public final class Simulation {
             cluster.machines().forEach(Node::start);
             passUntil(CALM_NANOS);
             staleCoordinator.ifPresent(StaleCoordinator::run);
-            if (staleCoordinator.isEmpty() && DegradedNode.isEnabled(world)) {
+            if (staleCoordinator.isEmpty() && !workload.queues() && DegradedNode.isEnabled(world)) {
                 List<Integer> all = cluster.machines().stream().map(Node::id).toList();
                 new Convergence(cluster, clients, this::passUntil, all).awaitService();
                 degradedNode.run(counts);
             }
             Mark calm = mark();
             swarm.begin();
-            passUntil(healMidway(world.nowNanos() + FAULTS_NANOS - CALM_NANOS));
+            passUntil(
+                    healMidway(world.nowNanos() + (workload.queues() ? FAULTS_NANOS / 2 : FAULTS_NANOS) - CALM_NANOS));
             recordActivitySince(calm);
             converge(heal());
         } catch (RuntimeException | Error e) {
@@ -214,6 +231,7 @@ public final class Simulation {
         clients.groups().ifPresent(groups -> counts.set("groups: classic generations", groups.classicGenerations()));
         clients.gateway().ifPresent(stubs -> stubs.count(counts::set));
         clients.transactions().ifPresent(transactions -> transactions.count(counts::set));
+        clients.queues().ifPresent(queues -> queues.count(counts::set));
         counts.set("partitions given up", cluster.budget().suspensions());
         return new Outcome(
                 seed,
@@ -273,6 +291,7 @@ public final class Simulation {
         swarm.end();
         clients.groups().ifPresent(Groups::heal);
         clients.transactions().ifPresent(Transactions::heal);
+        clients.queues().ifPresent(Queues::heal);
         List<Integer> core = new HealedNodes(cluster, topics, operator.isRecreating()).drawn(world.random("core"));
         repair(core);
         return core;
@@ -304,6 +323,7 @@ public final class Simulation {
         convergence.read();
         groupChecker.ifPresent(GroupChecker::healed);
         clients.gateway().ifPresent(convergence::disconnect);
+        clients.queues().ifPresent(killed -> convergence.awaitRelease());
     }
 
     // ---- time ----------------------------------------------------------------------------------------------------
@@ -329,7 +349,7 @@ public final class Simulation {
                 predicate.afterEvent(cluster, changed);
             }
         }
-        if (world.events() % WHOLE_LOG_EVENTS == 0) {
+        if (world.events() % (workload.queues() ? WHOLE_LOG_EVENTS_WITH_QUEUES : WHOLE_LOG_EVENTS) == 0) {
             cluster.budget().update();
             wholeLogs();
         }

@@ -2,6 +2,7 @@ package io.flotilla.sim.run;
 
 import io.flotilla.model.image.Durability;
 import io.flotilla.sim.client.TopicPlan;
+import io.flotilla.sim.fault.Swarm;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.StaleCoordinator;
 import io.flotilla.sim.node.NodeSettings;
@@ -19,6 +20,7 @@ import java.util.Random;
  * @param stale whether it starts by isolating an idle group coordinator
  * @param stubs whether it has StreamService clients
  * @param transactional whether it has transactional producers
+ * @param queues whether it has share groups
  * @param internalPartitions of each internal topic
  */
 public record Workload(
@@ -27,13 +29,21 @@ public record Workload(
         boolean stale,
         boolean stubs,
         boolean transactional,
+        boolean queues,
         int internalPartitions) {
+    /** The million seeds from this one have share groups, and no other seed has. */
+    private static final long FIRST_QUEUE_SEED = 1_000_000;
+
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
 
     /** Runs with groups or stubs have no transactions, because their checks expect a record at every offset. */
     static Workload of(World world) {
         Random groups = world.random("grouped");
+        if (world.seed() / FIRST_QUEUE_SEED == 1) {
+            return new Workload(
+                    false, groups.nextInt(4) == 0, false, false, groups.nextInt(3) == 0, true, 1 + groups.nextInt(2));
+        }
         boolean grouped = groups.nextBoolean();
         boolean compacted = !grouped && world.random("compacted").nextInt(COMPACTED_ONE_IN) == 0;
         boolean stale = !grouped && !compacted && StaleCoordinator.isEnabled(world);
@@ -41,29 +51,47 @@ public record Workload(
         Random transactions = world.random("transactions");
         boolean transactional = !grouped && !stale && !stubs && transactions.nextInt(5) > 0;
         compacted |= transactional && transactions.nextInt(COMPACTED_ONE_IN) == 0;
-        return new Workload(grouped, compacted, stale, stubs, transactional, 1 + groups.nextInt(2));
+        return new Workload(grouped, compacted, stale, stubs, transactional, false, 1 + groups.nextInt(2));
     }
 
     public static boolean hasTransactions(long seed) {
         return of(new World(seed, new Trace(null))).transactional();
     }
 
+    /** The seed with share groups that {@code --queues} runs for this one: 1,000,017 for both 17 and 1,000,017. */
+    public static long withQueues(long seed) {
+        return FIRST_QUEUE_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
+    }
+
+    Swarm.Focus focus() {
+        return queues ? Swarm.Focus.QUEUES : transactional ? Swarm.Focus.TRANSACTIONS : Swarm.Focus.NONE;
+    }
+
     NodeSettings applyTo(NodeSettings settings) {
         NodeSettings coordinating = internalTopics() > 0 ? settings.withGroups(internalPartitions) : settings;
         NodeSettings cleaning = compacted ? coordinating.withCleaning() : coordinating;
+        if (queues) { // each acknowledgement is a batch, and the checks take longer with every file
+            return cleaning.withLargerSegments();
+        }
         // Markers must become removable while a replica is down.
         return compacted && transactional ? cleaning.withSmallestSegments() : cleaning;
     }
 
     int internalTopics() {
-        return transactional ? 2 : grouped || stale ? 1 : 0;
+        return transactional ? 2 : grouped || stale || queues ? 1 : 0;
     }
 
     /** Draws the topics. Transactions get at least two partitions. */
     List<TopicPlan> topics(Random random, int nodes) {
         List<TopicPlan> drawn = TopicPlan.drawn(random, nodes);
         List<TopicPlan> plans = new ArrayList<>(compacted ? TopicPlan.withACompacted(drawn) : drawn);
-        if (transactional && plans.stream().mapToInt(TopicPlan::partitions).sum() == 1) {
+        if (queues) { // little can be checked of a partition that has been allowed to lose records
+            TopicPlan first = plans.get(0);
+            plans.set(0, new TopicPlan(first.name(), first.partitions(), 3, 2, Durability.SYNCED));
+        }
+        if (transactional
+                && !queues
+                && plans.stream().mapToInt(TopicPlan::partitions).sum() == 1) {
             plans.add(new TopicPlan("transfers", 2, 3, 2, Durability.SYNCED));
         }
         return plans;

@@ -6,6 +6,7 @@ import io.flotilla.broker.transaction.ProducerIdAndEpoch;
 import io.flotilla.broker.transaction.Transaction;
 import io.flotilla.broker.transaction.TransactionalIdState;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.sim.check.CommittedLogs;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;

@@ -5,6 +5,7 @@ import io.flotilla.broker.transaction.Participants;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.TransactionMarker;
+import io.flotilla.sim.check.CommittedLogs;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;

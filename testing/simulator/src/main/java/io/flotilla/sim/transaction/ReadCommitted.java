@@ -1,6 +1,7 @@
 package io.flotilla.sim.transaction;
 
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.sim.check.CommittedLogs;
 import io.flotilla.sim.check.PartitionHistory;
 import io.flotilla.sim.check.RunObserver;
 

@@ -2,6 +2,7 @@ package io.flotilla.sim.transaction;
 
 import io.flotilla.broker.transaction.ProducerIdAndEpoch;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.sim.check.CommittedLogs;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -18,6 +18,7 @@ import io.flotilla.proto.internal.v1.GroupRecordKey;
 import io.flotilla.proto.internal.v1.GroupRecordValue;
 import io.flotilla.proto.internal.v1.PendingOffsetKey;
 import io.flotilla.sim.check.ClusterView;
+import io.flotilla.sim.check.CommittedLogs;
 import io.flotilla.sim.check.EventChanges;
 import io.flotilla.sim.check.LogTransactions;
 import io.flotilla.sim.check.ReplicaView;

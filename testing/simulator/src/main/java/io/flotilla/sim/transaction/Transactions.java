@@ -31,15 +31,18 @@ public final class Transactions {
     private int ids;
     private boolean faultsEnabled = true;
 
-    public Transactions(ClientContext context, TransactionChecker checker) {
+    /** @param all false runs only the application with KIP-890 */
+    public Transactions(ClientContext context, TransactionChecker checker, boolean all) {
         this.context = context;
         this.checker = checker;
         this.random = context.world().random("transactional applications");
         applications.add(
                 new Application(setup -> random.nextInt(3) > 0 ? new GrpcClient(setup) : new KafkaClient(setup, true)));
-        applications.add(new Application(setup -> new KafkaClient(setup, false)));
-        applications.add(new Application(
-                setup -> random.nextBoolean() ? new TransactClient(setup) : new StubTransactClient(setup)));
+        if (all) {
+            applications.add(new Application(setup -> new KafkaClient(setup, false)));
+            applications.add(new Application(
+                    setup -> random.nextBoolean() ? new TransactClient(setup) : new StubTransactClient(setup)));
+        }
         applications.forEach(Application::scheduleFault);
     }
 

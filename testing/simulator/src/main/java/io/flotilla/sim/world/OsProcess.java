@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  */
 public final class OsProcess {
     /** The wall clock at the start of a run, in milliseconds since the Unix epoch. */
-    private static final long WALL_MS = 1_700_000_000_000L;
+    public static final long WALL_MS = 1_700_000_000_000L;
 
     private final World world;
     private final int node;

@@ -31,6 +31,10 @@ public final class World {
         this.trace = trace;
     }
 
+    public long seed() {
+        return seed;
+    }
+
     /** Simulated time since the start of the run. */
     public long nowNanos() {
         return nowNanos;

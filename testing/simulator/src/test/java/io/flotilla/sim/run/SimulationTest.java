@@ -68,6 +68,21 @@ class SimulationTest {
     }
 
     @Test
+    void queuesDrainAndAreDeterministic() {
+        Outcome outcome = run(Workload.withQueues(2));
+
+        assertThat(outcome.failure()).isEmpty();
+        assertThat(outcome.isNonVacuous()).as("%s", outcome).isTrue();
+        assertThat(outcome.counts())
+                .containsKeys(
+                        "queues: redeliveries",
+                        "queues: dead letters",
+                        "queues: superseded receipts",
+                        "queues: runs in which all had to drain");
+        assertThat(run(Workload.withQueues(2))).isEqualTo(outcome);
+    }
+
+    @Test
     void differentSeedsGiveDifferentTraces() {
         assertThat(outcome(2).extent().traceHash())
                 .isNotEqualTo(outcome(1).extent().traceHash());

@@ -13,9 +13,9 @@ import java.util.function.UnaryOperator;
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
  * @param predicate the invariant that should catch it
- * @param needsTransactions set by the optional header {@code workload: transactions}; skips the seeds without any
+ * @param workload the optional header that selects its seeds: "transactions" or "queues"; empty without it
  */
-record Mutant(String name, String bug, String rule, String predicate, boolean needsTransactions, List<Edit> edits) {
+record Mutant(String name, String bug, String rule, String predicate, String workload, List<Edit> edits) {
     Mutant {
         if (edits.isEmpty()) {
             throw new IllegalArgumentException("mutant " + name + " changes nothing");
@@ -49,7 +49,7 @@ record Mutant(String name, String bug, String rule, String predicate, boolean ne
                 value(head, name, "bug"),
                 value(head, name, "rule"),
                 value(head, name, "predicate"),
-                "transactions".equals(head.get("workload")),
+                head.getOrDefault("workload", ""),
                 edits);
     }
 

@@ -24,7 +24,7 @@ final class MutantTrial {
     MutantTrial(Mutant mutant, Map<String, byte[]> changed, long first) {
         this.mutant = mutant;
         this.changed = changed;
-        this.next = first;
+        this.next = mutant.workload().equals("queues") ? Workload.withQueues(first) : first;
     }
 
     /** Runs seeds until one catches the mutant, {@code seedsMax} have run in total, or time runs out. */
@@ -35,7 +35,7 @@ final class MutantTrial {
         LongFunction<List<String>> seedRun = seedRun(new MutantLoader(changed));
         while (seeds < seedsMax && !isCaught() && timeLeft.getAsBoolean()) {
             long seed = next++;
-            if (mutant.needsTransactions() && !Workload.hasTransactions(seed)) {
+            if (mutant.workload().equals("transactions") && !Workload.hasTransactions(seed)) {
                 continue;
             }
             List<String> failure = seedRun.apply(seed);

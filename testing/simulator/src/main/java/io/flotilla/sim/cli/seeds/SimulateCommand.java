@@ -58,12 +58,16 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--transactions", description = "skip the seeds without transactional producers")
     private boolean transactions;
 
+    @Option(names = "--queues", description = "run the seeds with share groups, which are those from 1000000")
+    private boolean queues;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
         if (seeds < 1) {
             throw new ParameterException(spec.commandLine(), "--seeds " + seeds + ": must be at least 1");
         }
+        from = queues ? Workload.withQueues(from) : from;
         if (trace) {
             return traced(out);
         }

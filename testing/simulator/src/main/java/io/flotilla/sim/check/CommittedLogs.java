@@ -1,12 +1,8 @@
-package io.flotilla.sim.transaction;
+package io.flotilla.sim.check;
 
 import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.sim.check.ClusterView;
-import io.flotilla.sim.check.PartitionHistory;
-import io.flotilla.sim.check.ReplicaView;
-import io.flotilla.sim.check.StoredBatch;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -15,26 +11,26 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Follows the committed history of each partition, for as long as no permitted loss has voided its transactions. */
-final class CommittedLogs {
+/** Follows the committed history of each partition, for as long as no permitted loss has voided it. */
+public final class CommittedLogs {
     private final ClusterView cluster;
     private final Map<PartitionId, Long> nextOffsets = new TreeMap<>();
     private final Set<PartitionId> lossy = new TreeSet<>();
 
-    CommittedLogs(ClusterView cluster) {
+    public CommittedLogs(ClusterView cluster) {
         this.cluster = cluster;
     }
 
-    MetadataImage image() {
+    public MetadataImage image() {
         return cluster.controller().image();
     }
 
-    PartitionHistory history(PartitionId partition) {
+    public PartitionHistory history(PartitionId partition) {
         return cluster.histories().of(partition);
     }
 
     /** The batches that were committed since the last call. */
-    Collection<StoredBatch> poll(PartitionId partition) {
+    public Collection<StoredBatch> poll(PartitionId partition) {
         if (!isIntact(partition)) {
             return List.of();
         }
@@ -45,7 +41,7 @@ final class CommittedLogs {
     }
 
     /** Whether the partition exists, and has never been allowed to lose records. */
-    boolean isIntact(PartitionId partition) {
+    public boolean isIntact(PartitionId partition) {
         if (!cluster.losses().mustKeep(partition) || !history(partition).isComplete()) {
             lossy.add(partition);
         }
@@ -54,7 +50,7 @@ final class CommittedLogs {
     }
 
     /** Whether the partition is intact, and {@link #poll} has returned all that any of its leaders has committed. */
-    boolean isCurrent(PartitionId partition) {
+    public boolean isCurrent(PartitionId partition) {
         long polled = nextOffsets.getOrDefault(partition, 0L);
         return isIntact(partition)
                 && !history(partition).isBehind()
@@ -65,14 +61,14 @@ final class CommittedLogs {
                         .isPresent();
     }
 
-    Optional<ReplicaView> leader(PartitionId partition) {
+    public Optional<ReplicaView> leader(PartitionId partition) {
         return cluster.replicas(partition).stream()
                 .filter(ReplicaView::leadsByController)
                 .findFirst();
     }
 
     /** The partition of an internal topic that stores the key; empty until the topic exists. */
-    Optional<PartitionId> partitionOf(String topic, String key) {
+    public Optional<PartitionId> partitionOf(String topic, String key) {
         return image().topics()
                 .named(topic)
                 .map(found -> new PartitionId(
@@ -80,7 +76,7 @@ final class CommittedLogs {
                         InternalTopic.partitionOf(key, found.partitions().size())));
     }
 
-    boolean isCurrent(String topic, String key) {
+    public boolean isCurrent(String topic, String key) {
         return partitionOf(topic, key).filter(this::isCurrent).isPresent();
     }
 }

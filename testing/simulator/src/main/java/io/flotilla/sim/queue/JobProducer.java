@@ -1,0 +1,58 @@
+package io.flotilla.sim.queue;
+
+import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+import io.flotilla.client.internal.routing.PartitionName;
+import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.invariant.PublishedOnce;
+import io.flotilla.sim.rpc.BrokerCalls;
+import io.flotilla.sim.world.Delays;
+import io.flotilla.sim.world.OsProcess;
+import io.flotilla.sim.world.World;
+import java.util.Optional;
+import java.util.Random;
+
+/** Publishes records with a few keys, some with a timestamp in the future. It does not retry. */
+final class JobProducer {
+    private static final int KEYS = 8;
+
+    private final ClientContext context;
+    private final Random random;
+    private final OsProcess process;
+    private final BrokerCalls calls;
+    private long nextValue = PublishedOnce.FIRST_VALUE;
+
+    JobProducer(ClientContext context, int host) {
+        this.context = context;
+        this.random = context.world().random("jobs");
+        this.process =
+                new OsProcess(context.world(), host, new Delays(context.world().random("delays of jobs")), () -> 0);
+        this.calls = new BrokerCalls(context.wire(), context.bootstrap(), process, random, any -> Optional.empty());
+
+        process.at(0, this::publish);
+    }
+
+    private void publish() {
+        PartitionName target =
+                context.names().get(random.nextInt(context.names().size()));
+        var request = PublishRequest.newBuilder().setTopic(target.topic()).setTimeoutMs(3_000);
+        for (int i = random.nextInt(6); i >= 0; i--) {
+            request.addRecordsBuilder()
+                    .setPartition(target.partition())
+                    .setKey(ByteString.copyFrom(Ints.toByteArray(random.nextInt(KEYS))))
+                    .setValue(ByteString.copyFrom(Longs.toByteArray(nextValue++)))
+                    .setTimestampMs(process.clock().wallMs() + (random.nextInt(5) == 0 ? random.nextInt(10_000) : 0));
+        }
+        calls.rpc(Optional.empty(), StreamServiceGrpc.getPublishMethod(), request.build())
+                .send(response -> {}, error -> {});
+        process.at(random.nextLong(2 * World.SECOND), this::publish);
+    }
+
+    void kill() {
+        process.end();
+        context.wire().ended(process);
+    }
+}

@@ -1,0 +1,41 @@
+package io.flotilla.sim.queue;
+
+import java.util.function.LongSupplier;
+
+/**
+ * A lock excludes all others of its state epoch, and those of later epochs once it is committed. Its holder can accept
+ * the record. A superseded receipt changes nothing; {@link RecordsAccounted} checks that for ACCEPT and REJECT.
+ *
+ * @param clockErrorMs bounds the difference between any two readings of brokers' clocks, less the time between them
+ */
+record OneLiveLock(LongSupplier clockErrorMs) implements QueuePredicate {
+    @Override
+    public void delivered(Delivery next) {
+        for (Delivery held : next.record.deliveries) {
+            check(held.lockId != next.lockId, "%s was received twice", next);
+            boolean known = held.stateEpoch() == next.stateEpoch() || (held.isStored() && !held.request.session());
+            if (held.lockId < next.lockId && known && !held.released) {
+                long earlyMs = Math.max(held.expiryMs(), held.renewal.untilMsFor(next)) - next.receivedMs;
+                check(earlyMs <= clockErrorMs.getAsLong(), "%s came %d ms before the end of %s", next, earlyMs, held);
+            }
+        }
+    }
+
+    @Override
+    public void confirmed(Ack ack) {
+        boolean needsLock = (ack.type() == Ack.RENEW || ack.type() == Ack.RELEASE)
+                && !ack.delivery().request.session();
+        check(!ack.stale() || !needsLock, "%s was confirmed, although a later lock was committed", ack);
+    }
+
+    @Override
+    public void refused(Ack ack, long nowMs) {
+        Delivery held = ack.delivery();
+        boolean live = held.isStored()
+                && !held.request.session()
+                && !held.released
+                && !held.rejected
+                && held.expiryMs() - nowMs > clockErrorMs.getAsLong();
+        check(!live || ack.type() != Ack.ACCEPT, "%s was refused while its lock lasts", ack);
+    }
+}

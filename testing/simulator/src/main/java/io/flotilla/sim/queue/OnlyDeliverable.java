@@ -1,0 +1,61 @@
+package io.flotilla.sim.queue;
+
+import io.flotilla.model.record.RecordReader;
+import io.flotilla.sim.check.PartitionHistory;
+import io.flotilla.sim.check.StoredBatch;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+
+/**
+ * A delivered record is committed, visible under the group's isolation level, within its delivery limit, and past its
+ * delay and back-off.
+ *
+ * @param clockErrorMs as in {@link OneLiveLock}
+ */
+record OnlyDeliverable(QueueLogs logs, LongSupplier clockErrorMs) implements QueuePredicate {
+    @Override
+    public void delivered(Delivery delivery) {
+        RecordHistory record = delivery.record;
+        check(delivery.count <= record.queue.group.deliveriesMax(), "%s exceeds the delivery limit", delivery);
+        for (Delivery earlier : record.deliveries) {
+            if (earlier.lockId < delivery.lockId) {
+                checkDue(delivery, earlier.backoff.untilMsFor(delivery), "back-off");
+            }
+        }
+        logs.whenCurrent(record.queue, () -> checkRecord(delivery));
+    }
+
+    @Override
+    public void read(Delivery delivery, long value) {
+        RecordHistory record = delivery.record;
+        logs.history(record.queue)
+                .committedAt(record.offset)
+                .ifPresent(batch ->
+                        check(batch.valueAt(record.offset) == value, "%s has the wrong value %d", delivery, value));
+    }
+
+    private void checkRecord(Delivery delivery) {
+        GroupPlan group = delivery.record.queue.group;
+        long offset = delivery.record.offset;
+        PartitionHistory history = logs.history(delivery.record.queue);
+        Optional<StoredBatch> batch = history.committedAt(offset).filter(found -> !found.isMarker());
+        check(batch.isPresent(), "%s has no committed record", delivery);
+        check(
+                !group.readCommitted() || !(history.isHidden(offset) || history.isOpen(offset)),
+                "%s belongs to an aborted or open transaction",
+                delivery);
+        if (group.delayMs() >= 0) {
+            RecordReader stored = RecordReader.of(batch.orElseThrow().view());
+            while (stored.next()) {
+                if (stored.offset() == offset) {
+                    checkDue(delivery, stored.timestampMs() + group.delayMs(), "delay");
+                }
+            }
+        }
+    }
+
+    private void checkDue(Delivery delivery, long dueMs, String wait) {
+        long earlyMs = dueMs - delivery.receivedMs;
+        check(earlyMs <= clockErrorMs.getAsLong(), "%s came %d ms before the end of its %s", delivery, earlyMs, wait);
+    }
+}

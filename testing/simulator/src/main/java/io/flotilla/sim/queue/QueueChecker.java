@@ -1,0 +1,226 @@
+package io.flotilla.sim.queue;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.GroupRecordKey;
+import io.flotilla.proto.internal.v1.GroupRecordValue;
+import io.flotilla.proto.internal.v1.SharePartitionKey;
+import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.sim.check.ClusterView;
+import io.flotilla.sim.check.EventChanges;
+import io.flotilla.sim.check.ReplicaView;
+import io.flotilla.sim.check.StoredBatch;
+import io.flotilla.sim.client.TopicPlan;
+import io.flotilla.sim.invariant.Predicate;
+import io.flotilla.sim.world.OsProcess;
+import io.flotilla.sim.world.World;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+
+/**
+ * Relates the workers' deliveries and acknowledgements to the committed records, share state and dead letters, and runs
+ * the invariants of share groups on them. Not thread-safe.
+ */
+public final class QueueChecker implements Predicate {
+    private static final String HEADER_PREFIX = "__dlq.errors.";
+
+    final QueueLogs logs;
+    final List<GroupPlan> groups = new ArrayList<>();
+
+    private final List<QueuePredicate> predicates;
+    private final Map<String, Map<PartitionId, SharePartitionHistory>> queues = new TreeMap<>();
+    private final Map<String, Long> counts = new TreeMap<>();
+
+    /** @param clockErrorMs the sum of all jumps of the brokers' clocks so far */
+    public QueueChecker(ClusterView cluster, Random random, LongSupplier clockErrorMs) {
+        this.logs = new QueueLogs(cluster);
+        this.predicates = List.of(
+                new AcceptStands(logs),
+                new RecordsAccounted(logs),
+                new OneLiveLock(clockErrorMs),
+                new OnlyDeliverable(logs, clockErrorMs),
+                new KeyOrder(logs));
+        for (int i = random.nextInt(3) == 0 ? 2 : 1; i > 0; i--) {
+            groups.add(GroupPlan.drawn("workers-" + i, random));
+        }
+        counts.put(Queues.ACCEPTED, 0L);
+    }
+
+    void count(String what) {
+        counts.merge("queues: " + what, 1L, Long::sum);
+    }
+
+    Map<String, Long> counts() {
+        return counts;
+    }
+
+    SharePartitionHistory queue(String name, PartitionId partition) {
+        return queues.computeIfAbsent(name, absent -> new TreeMap<>())
+                .computeIfAbsent(
+                        partition,
+                        absent -> new SharePartitionHistory(
+                                groups.stream()
+                                        .filter(group -> group.name().equals(name))
+                                        .findFirst()
+                                        .orElseThrow(),
+                                partition));
+    }
+
+    private void notify(SharePartitionHistory queue, Consumer<QueuePredicate> event) {
+        if (logs.isIntact(queue)) {
+            predicates.forEach(event);
+        }
+    }
+
+    // ---- workers -------------------------------------------------------------------------------------------------
+
+    void onDelivered(Delivery delivery) {
+        count(delivery.count == 1 ? "first deliveries" : "redeliveries");
+        notify(delivery.record.queue, predicate -> predicate.delivered(delivery));
+        delivery.record.deliveries.add(delivery);
+    }
+
+    void onValue(Delivery delivery, long value) {
+        notify(delivery.record.queue, predicate -> predicate.read(delivery, value));
+    }
+
+    /** Call before sending an acknowledgement. */
+    Ack onSending(Delivery delivery, AcknowledgeType type, int delayMs, long nowMs) {
+        RecordHistory record = delivery.record;
+        boolean stale = delivery.isSuperseded();
+        if (stale) {
+            count("superseded receipts");
+        }
+        record.accepted |= type == Ack.ACCEPT && !stale;
+        record.rejected |= type == Ack.REJECT && !stale;
+        delivery.rejected |= type == Ack.REJECT;
+        if (type == Ack.RELEASE) {
+            delivery.released = true;
+            long waitMs = delayMs < 0 ? record.queue.group.backoffMsAfter(delivery.count) : delayMs;
+            delivery.retryMs = Math.min(delivery.retryMs, nowMs + waitMs);
+        }
+        return new Ack(delivery, type, delayMs, nowMs, stale);
+    }
+
+    void onConfirmed(Ack ack) {
+        Delivery delivery = ack.delivery();
+        SharePartitionHistory queue = delivery.record.queue;
+        notify(queue, predicate -> predicate.confirmed(ack));
+        if (!logs.isIntact(queue) || !logs.isStateCurrent(queue)) {
+            return;
+        }
+        if (ack.type() == Ack.ACCEPT) {
+            counts.merge(Queues.ACCEPTED, 1L, Long::sum);
+        } else if (ack.type() == Ack.RENEW) {
+            delivery.renewal = new Delivery.Promise(queue.stateEpoch(), ack.sentMs() + ack.delayMs());
+        } else if (ack.type() == Ack.RELEASE && !delivery.request.session()) {
+            delivery.backoff = new Delivery.Promise(queue.stateEpoch(), delivery.retryMs);
+        }
+    }
+
+    void onRefused(Ack ack, long nowMs) {
+        count("acknowledgements refused");
+        notify(ack.delivery().record.queue, predicate -> predicate.refused(ack, nowMs));
+    }
+
+    /** Call after passing on a response. */
+    void afterResponse() {
+        logs.runDeferred();
+    }
+
+    // ---- logs ----------------------------------------------------------------------------------------------------
+
+    @Override
+    public void afterEvent(ClusterView view, EventChanges changed) {
+        for (ReplicaView replica : changed.replicas()) {
+            for (StoredBatch batch : logs.committed.poll(replica.partition())) {
+                String topic = logs.committed
+                        .image()
+                        .topics()
+                        .withId(replica.partition().topic())
+                        .orElseThrow()
+                        .name();
+                if (topic.equals(InternalTopics.CONSUMER_OFFSETS)) {
+                    onState(batch, OsProcess.WALL_MS + view.nowNanos() / World.MS);
+                } else if (topic.equals(TopicPlan.DEAD_LETTERS.name())) {
+                    onDeadLetters(batch);
+                }
+            }
+        }
+        logs.runDeferred();
+    }
+
+    private void onState(StoredBatch batch, long nowMs) {
+        Set<SharePartitionHistory> changed = new LinkedHashSet<>();
+        RecordReader records = RecordReader.of(batch.view());
+        while (records.next()) {
+            try {
+                GroupRecordKey key = GroupRecordKey.parseFrom(Objects.requireNonNull(records.keyBytes()));
+                GroupRecordValue value =
+                        GroupRecordValue.parseFrom(Objects.requireNonNullElse(records.valueBytes(), new byte[0]));
+                if (key.hasShareHead()) {
+                    SharePartitionHistory queue = queue(key.getShareHead());
+                    if (value.getShareHead().getStateEpoch() > queue.stateEpoch()) {
+                        count("loads");
+                    }
+                    queue.putHead(value.getShareHead());
+                    changed.add(queue);
+                } else if (key.hasSharePage()) {
+                    SharePartitionHistory queue = queue(key.getSharePage().getPartition());
+                    queue.putPage(key.getSharePage().getNumber(), value.getSharePage());
+                    changed.add(queue);
+                }
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalArgumentException("invalid group record: " + e.getMessage(), e);
+            }
+        }
+        for (SharePartitionHistory queue : changed) {
+            count("state writes");
+            SharePartitionHistory.Change change = queue.commit(nowMs);
+            notify(queue, predicate -> predicate.stored(queue, change));
+        }
+    }
+
+    private SharePartitionHistory queue(SharePartitionKey key) {
+        return queue(key.getGroup(), new PartitionId(Ids.topic(key.getTopicId()), key.getPartition()));
+    }
+
+    private void onDeadLetters(StoredBatch batch) {
+        RecordReader records = RecordReader.of(batch.view());
+        while (records.next()) {
+            Map<String, String> headers = new TreeMap<>();
+            for (RecordHeader header : records.headers()) {
+                headers.put(
+                        header.key(),
+                        StandardCharsets.UTF_8
+                                .decode(Objects.requireNonNull(header.value()))
+                                .toString());
+            }
+            UnaryOperator<String> header = name -> Objects.requireNonNull(headers.get(HEADER_PREFIX + name), name);
+            count("dead letters");
+            logs.committed
+                    .image()
+                    .topics()
+                    .named(header.apply("topic"))
+                    .ifPresent(topic -> queue(
+                                    header.apply("group"),
+                                    new PartitionId(topic.id(), Integer.parseInt(header.apply("partition"))))
+                            .record(Long.parseLong(header.apply("offset")))
+                            .deadLettered = true);
+        }
+    }
+}

@@ -1,0 +1,182 @@
+package io.flotilla.sim.queue;
+
+import com.google.protobuf.TextFormat;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.proto.internal.v1.ShareState;
+import io.flotilla.sim.check.ClusterView;
+import io.flotilla.sim.check.NodeView;
+import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.client.Operator;
+import io.flotilla.sim.client.TopicPlan;
+import io.flotilla.sim.world.World;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * The share groups of a run, which read all topics. Each has two gRPC workers and a Kafka member, which are killed or
+ * paused until the faults are healed. The first group also has a stuck worker.
+ */
+public final class Queues {
+    /** Name of the count of confirmed ACCEPTs that were checked against the committed state. */
+    public static final String ACCEPTED = "queues: accepted";
+
+    /** The longest time for which a lock outlasts its dead holder's last renewal. */
+    public static final long LOCK_NANOS_MAX = StuckWorker.LOCK_MS * World.MS;
+
+    private static final int PRODUCER_HOST = 600;
+    private static final int STUCK_HOST = 601;
+    private static final long SETUP_NANOS = 300 * World.MS;
+    private static final int LIFE_MS_MAX = 40_000;
+
+    private final ClientContext context;
+    private final QueueChecker checker;
+    private final ClusterView cluster;
+    private final Operator operator;
+    private final Random random;
+    private final JobProducer producer;
+    private final List<WorkerProcess> processes = new ArrayList<>();
+    private Optional<StuckWorker> stuck = Optional.empty();
+    private boolean healed;
+
+    public Queues(ClientContext context, QueueChecker checker, ClusterView cluster, Operator operator) {
+        this.context = context;
+        this.checker = checker;
+        this.cluster = cluster;
+        this.operator = operator;
+        this.random = context.world().random("workers");
+        this.producer = new JobProducer(context, PRODUCER_HOST);
+        context.world().at(SETUP_NANOS, this::configure);
+    }
+
+    /** Starts the workers once every broker has the groups' configs. */
+    private void configure() {
+        List<GroupPlan> missing = checker.groups.stream()
+                .filter(group -> !cluster.nodes().stream()
+                        .map(NodeView::applied)
+                        .allMatch(image -> image.groupConfigs().containsKey(group.name())
+                                && image.topics()
+                                        .named(TopicPlan.DEAD_LETTERS.name())
+                                        .isPresent()))
+                .toList();
+        if (!missing.isEmpty()) {
+            missing.forEach(group -> operator.configureGroup(group.name(), group.configs()));
+            context.world().at(SETUP_NANOS, this::configure);
+            return;
+        }
+        stuck = Optional.of(new StuckWorker(setup(checker.groups.get(0), STUCK_HOST)));
+        processes.add(stuck.orElseThrow());
+        int host = STUCK_HOST;
+        for (GroupPlan group : checker.groups) {
+            context.world().trace().say("queues", "%s", group);
+            run(PollingWorker::new, group, ++host);
+            run(setup -> random.nextBoolean() ? new PollingWorker(setup) : new StreamWorker(setup), group, ++host);
+            run(SessionWorker::new, group, ++host);
+        }
+    }
+
+    private WorkerProcess.Setup setup(GroupPlan group, int host) {
+        return new WorkerProcess.Setup(context, checker, group, host, "worker-" + processes.size(), () -> healed);
+    }
+
+    private void run(Function<WorkerProcess.Setup, WorkerProcess> kind, GroupPlan group, int host) {
+        WorkerProcess worker = kind.apply(setup(group, host));
+        processes.add(worker);
+        long lifeNanos = random.nextLong(LIFE_MS_MAX * World.MS);
+        context.world()
+                .at(
+                        random.nextLong(lifeNanos + 1),
+                        () -> worker.process.freeze(healed ? 0 : random.nextLong(4 * World.SECOND)));
+        context.world().at(lifeNanos, () -> {
+            if (!healed) {
+                worker.client.kill();
+                checker.count("workers killed");
+                run(kind, group, host);
+            }
+        });
+    }
+
+    public IntStream hosts() {
+        return IntStream.rangeClosed(PRODUCER_HOST, STUCK_HOST + 3 * checker.groups.size());
+    }
+
+    /** From now on the workers live and accept every record, except for the stuck one. */
+    public void heal() {
+        healed = true;
+        producer.kill();
+    }
+
+    /** Whether the groups' committed state is known. It is not if it was compacted before the history recorded it. */
+    public boolean isStateKnown() {
+        return checker.groups.stream()
+                .allMatch(group -> checker.logs
+                        .statePartition(group)
+                        .map(checker.logs.committed::isIntact)
+                        .orElse(true));
+    }
+
+    /** Describes a record below the partition's end that a group has not finished, and that no stuck record blocks. */
+    public Optional<String> undrained(PartitionId partition, long end) {
+        for (GroupPlan group : checker.groups) {
+            SharePartitionHistory queue = checker.queue(group.name(), partition);
+            if (queue.nextOffset() < end) {
+                return Optional.of(queue + " is scanned up to offset " + queue.nextOffset() + " of " + end);
+            }
+            for (var entry : queue.unfinished().entrySet()) {
+                RecordHistory record = queue.record(entry.getKey());
+                if (!isBlocked(record)) {
+                    return Optional.of(record + " is unfinished: "
+                            + TextFormat.printer().emittingSingleLine(true).printToString(entry.getValue()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    private boolean isBlocked(RecordHistory record) {
+        RecordHistory held = stuck.flatMap(StuckWorker::held)
+                .map(delivery -> delivery.record)
+                .orElse(null);
+        if (held == null || held.queue != record.queue || held.offset > record.offset) {
+            return false;
+        }
+        Optional<Integer> key = checker.logs.key(held);
+        boolean sameKey =
+                !checker.logs.isIntact(held.queue) || (key.isPresent() && key.equals(checker.logs.key(record)));
+        return held == record || (held.queue.group.ordered() && sameKey);
+    }
+
+    public void onDrained() {
+        checker.count("runs in which all had to drain");
+    }
+
+    /**
+     * Kills all workers. The result describes the stuck worker's lock for as long as it is stored and its leader stays:
+     * the leader must end it without any request.
+     */
+    public Supplier<Optional<String>> kill() {
+        processes.forEach(worker -> worker.client.kill());
+        Delivery held = stuck.flatMap(StuckWorker::held).orElse(null);
+        if (held == null) {
+            return Optional::empty;
+        }
+        SharePartitionHistory queue = held.record.queue;
+        Supplier<Optional<Integer>> leaderEpoch =
+                () -> cluster.controller().partition(queue.partition).map(PartitionState::leaderEpoch);
+        return () -> Optional.ofNullable(queue.unfinished().get(held.record.offset))
+                .filter(run -> run.getState() == ShareState.SHARE_STATE_LOCKED
+                        && leaderEpoch.get().equals(Optional.of(queue.leaderEpoch())))
+                .map(run -> held + " is still locked, although its worker is dead");
+    }
+
+    /** Reports the activity counts by name. */
+    public void count(ObjLongConsumer<String> counts) {
+        checker.counts().forEach(counts::accept);
+    }
+}

@@ -1,0 +1,45 @@
+package io.flotilla.sim.queue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/** What one share group has done with one offset, according to its workers and its coordinator's committed log. */
+final class RecordHistory {
+    final SharePartitionHistory queue;
+    final long offset;
+    final List<Delivery> deliveries = new ArrayList<>();
+    final NavigableSet<Long> storedLocks = new TreeSet<>();
+
+    /** Whether a worker has sent an ACCEPT or a REJECT with a lock that was not superseded. */
+    boolean accepted;
+
+    boolean rejected;
+    /** Whether its dead letter is committed. */
+    boolean deadLettered;
+
+    /** The state epoch of the first committed write after which it may not be delivered, and the time of the commit. */
+    long settledEpoch = Long.MAX_VALUE;
+
+    long settledMs = Long.MAX_VALUE;
+
+    RecordHistory(SharePartitionHistory queue, long offset) {
+        this.queue = queue;
+        this.offset = offset;
+    }
+
+    /** Whether the committed state has it as finished or dead-lettering. */
+    boolean isSettled() {
+        return settledEpoch != Long.MAX_VALUE;
+    }
+
+    boolean isFinished() {
+        return offset < queue.nextOffset() && !queue.unfinished().containsKey(offset);
+    }
+
+    @Override
+    public String toString() {
+        return "offset " + offset + " of " + queue;
+    }
+}

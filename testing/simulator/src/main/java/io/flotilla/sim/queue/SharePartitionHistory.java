@@ -1,0 +1,120 @@
+package io.flotilla.sim.queue;
+
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.proto.internal.v1.ShareHead;
+import io.flotilla.proto.internal.v1.SharePage;
+import io.flotilla.proto.internal.v1.ShareProgress;
+import io.flotilla.proto.internal.v1.ShareRun;
+import io.flotilla.proto.internal.v1.ShareState;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** One share partition, as the committed records of __consumer_offsets describe it. Shares no code with the broker. */
+final class SharePartitionHistory {
+    final GroupPlan group;
+    final PartitionId partition;
+
+    private final Map<Long, RecordHistory> records = new HashMap<>();
+    private final Map<Long, SharePage> pages = new TreeMap<>();
+    private ShareHead head = ShareHead.getDefaultInstance();
+    private ShareProgress progress = ShareProgress.getDefaultInstance();
+    private NavigableMap<Long, ShareRun> unfinished = new TreeMap<>();
+
+    /**
+     * The effect of one committed batch.
+     *
+     * @param reopened the offsets that were finished before it, and no longer are
+     * @param dropped the increase of the count of dropped records
+     */
+    record Change(List<RecordHistory> finished, List<Long> reopened, long dropped) {}
+
+    SharePartitionHistory(GroupPlan group, PartitionId partition) {
+        this.group = group;
+        this.partition = partition;
+    }
+
+    RecordHistory record(long offset) {
+        return records.computeIfAbsent(offset, absent -> new RecordHistory(this, offset));
+    }
+
+    long stateEpoch() {
+        return head.getStateEpoch();
+    }
+
+    /** Of the leader that has loaded the state last. */
+    int leaderEpoch() {
+        return head.getLeaderEpoch();
+    }
+
+    long nextOffset() {
+        return progress.getNextOffset();
+    }
+
+    NavigableMap<Long, ShareRun> unfinished() {
+        return unfinished;
+    }
+
+    void putHead(ShareHead next) {
+        head = next;
+    }
+
+    /** @param page empty for a tombstone */
+    void putPage(long number, SharePage page) {
+        pages.put(number, page);
+    }
+
+    /** Applies the head and pages of one batch. */
+    Change commit(long nowMs) {
+        NavigableMap<Long, ShareRun> before = unfinished;
+        ShareProgress previous = progress;
+        progress = head.getProgress();
+        unfinished = new TreeMap<>();
+        for (SharePage page : pages.values()) {
+            for (ShareRun run : page.getRunsList()) {
+                for (int i = 0; i < run.getCount(); i++) {
+                    add(record(run.getFirstOffset() + i), run, nowMs);
+                }
+            }
+        }
+        List<RecordHistory> finished = Stream.concat(
+                        before.keySet().stream(),
+                        LongStream.range(previous.getNextOffset(), nextOffset()).boxed())
+                .filter(offset -> !unfinished.containsKey(offset))
+                .map(this::record)
+                .toList();
+        finished.forEach(record -> settle(record, nowMs));
+        List<Long> reopened = Stream.concat(
+                        unfinished.headMap(previous.getNextOffset()).keySet().stream(),
+                        LongStream.range(nextOffset(), previous.getNextOffset()).boxed())
+                .filter(offset -> !before.containsKey(offset))
+                .toList();
+        return new Change(finished, reopened, progress.getDropped() - previous.getDropped());
+    }
+
+    private void add(RecordHistory record, ShareRun run, long nowMs) {
+        unfinished.put(record.offset, run);
+        if (run.getLockId() != 0) {
+            record.storedLocks.add(run.getLockId());
+        }
+        if (run.getState() == ShareState.SHARE_STATE_DEAD_LETTERING) {
+            settle(record, nowMs);
+        }
+    }
+
+    private void settle(RecordHistory record, long nowMs) {
+        if (!record.isSettled()) {
+            record.settledEpoch = stateEpoch();
+            record.settledMs = nowMs;
+        }
+    }
+
+    @Override
+    public String toString() {
+        return partition + " in group " + group.name();
+    }
+}
