@@ -168,6 +168,7 @@ final class BrokerRole implements AutoCloseable {
                         services.ids,
                         services.groups,
                         services.kafkaTransactions,
+                        services.shares.kafka,
                         services.admin,
                         services.metadata,
                         services.isolation),

@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.api.share.KafkaShareApi;
 import io.flotilla.broker.api.share.PeerShareHandler;
 import io.flotilla.broker.api.share.ShareRouter;
 import io.flotilla.broker.metadata.GrpcChannels;
@@ -24,6 +25,7 @@ final class ShareEngine {
     final ShareQuota quota;
     final ShareRouter router;
     final SharePartitionManager partitions;
+    final KafkaShareApi kafka;
 
     private final BrokerContext base;
     private final PeerShareHandler handler;
@@ -48,6 +50,7 @@ final class ShareEngine {
                         new DeadLetterPublisher(publish, base.image),
                         quota),
                 base.ports.gatewayLoops());
+        this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image);
         this.handler = new PeerShareHandler(groups.shards, partitions, base.ports.readers());
     }
 

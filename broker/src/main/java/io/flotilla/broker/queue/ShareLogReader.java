@@ -267,16 +267,24 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         }
     }
 
+    /** Reads as {@link LogView#read} does, but throws a FlotillaException if the offset is out of range. */
+    public LogSlice slice(long from, int bytesMax, long upperOffset) {
+        LogSlice slice = readCommitted
+                ? log.view().readCommitted(from, bytesMax, upperOffset)
+                : log.view().read(from, bytesMax, upperOffset);
+        if (slice == null) {
+            throw unreadable("offset " + from + " is out of range");
+        }
+        return slice;
+    }
+
     /** @param visible whether it has records that the group may receive */
     private record Batch(BatchView view, boolean visible) {}
 
     /** Verified batches, starting with the one that contains the offset. */
     private List<Batch> batches(long from, int bytesMax) {
-        LogView view = log.view();
-        try (LogSlice slice = readCommitted
-                ? view.readCommitted(from, bytesMax, readableEnd())
-                : view.read(from, bytesMax, readableEnd())) {
-            if (slice == null || slice.isEmpty()) {
+        try (LogSlice slice = slice(from, bytesMax, readableEnd())) {
+            if (slice.isEmpty()) {
                 throw unreadable("offset " + from + " is out of range");
             }
             ByteBuffer bytes = slice.copy();

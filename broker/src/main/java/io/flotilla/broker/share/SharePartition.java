@@ -1,6 +1,7 @@
 package io.flotilla.broker.share;
 
 import io.flotilla.broker.group.EventTime;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
@@ -291,12 +292,14 @@ public final class SharePartition {
         return Optional.empty();
     }
 
-    /** As in Kafka, offsets below the start offset are ignored. */
+    /** The error codes are Kafka's. As there, offsets below the start offset are ignored. */
     private Optional<FlotillaError> check(String member, RangeAck range) {
         if (range.lastOffset() >= nextOffset()) {
-            return Optional.of(ShareErrors.notLocked(range.lastOffset(), "it has not been delivered"));
+            return Optional.of(FlotillaError.notApplied(
+                    hasLocks() ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_RECORD_STATE,
+                    "offset " + range.lastOffset() + " has not been delivered"));
         } else if (!config.renewEnabled() && range.actions().contains(LockAction.RENEW)) {
-            return Optional.of(ShareErrors.RENEW_DISABLED);
+            return Optional.of(ShareErrors.notLocked(range.firstOffset(), ShareErrors.RENEW_DISABLED.message()));
         }
         long expected = Math.max(range.firstOffset(), startOffset());
         for (ShareRecord record : recordsIn(range)) {

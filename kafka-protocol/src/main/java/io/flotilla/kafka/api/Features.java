@@ -15,6 +15,8 @@ final class Features {
 
     private static final String FEATURE_LEVEL = "flotilla.version";
     private static final String TRANSACTION_VERSION = "transaction.version";
+    private static final String SHARE_VERSION = "share.version";
+
     /** KIP-890: brokers add partitions to transactions, and each transaction has its own epoch. */
     private static final int EPOCH_BUMPS = 2;
 
@@ -30,6 +32,10 @@ final class Features {
         addSupported(response, TRANSACTION_VERSION, version >= ZERO_LEVEL_VERSION ? 0 : 1, EPOCH_BUMPS);
         if (image.featureLevel() >= FeatureRange.TRANSACTIONS) {
             addFinalized(response, TRANSACTION_VERSION, EPOCH_BUMPS);
+        }
+        addSupported(response, SHARE_VERSION, version >= ZERO_LEVEL_VERSION ? 0 : 1, 1);
+        if (image.featureLevel() >= FeatureRange.SHARE_GROUPS) {
+            addFinalized(response, SHARE_VERSION, 1);
         }
         if (image.revision() > 0) {
             FIXED.forEach((name, level) -> addFinalized(response, name, level));

@@ -17,12 +17,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -38,6 +41,7 @@ public final class KafkaApis {
     private final FetchReader reader;
     private final FetchRotation rotation = new FetchRotation();
     private final StaleMetadataFilter staleMetadata;
+    private final ShareFetchHandler shares;
 
     /** Whether the ApiVersions request named Apache Kafka's Java client as the client software. */
     private boolean javaClient;
@@ -45,15 +49,31 @@ public final class KafkaApis {
     /**
      * @param memory counts what conversion adds to a request
      * @param records holds the batches of fetch responses
+     * @param credentialsExpired whether the client must authenticate again before it gets records
      */
     public KafkaApis(
-            KafkaContext context, ScheduledExecutorService loop, CallMemory memory, StoredRecords.Factory records) {
+            KafkaContext context,
+            ScheduledExecutorService loop,
+            CallMemory memory,
+            StoredRecords.Factory records,
+            BooleanSupplier credentialsExpired) {
         this.context = context;
         this.loop = loop;
         this.produce = new ProduceHandler(context, memory);
         this.fetch = new FetchApi(context.data());
         this.reader = new FetchReader(context, records);
         this.staleMetadata = new StaleMetadataFilter(context);
+        this.shares = new ShareFetchHandler(context, loop, memory, credentialsExpired);
+    }
+
+    /** Makes a waiting ShareFetch respond now. Cancelling it would drop the results of its acknowledgements. */
+    public void endShareWait() {
+        shares.endWait();
+    }
+
+    /** Closes the connection's share sessions, which releases their locks. */
+    public void close() {
+        shares.close();
     }
 
     /** Whether Metadata has omitted this broker. The connection must then close, or older librdkafka keeps using it. */
@@ -83,10 +103,8 @@ public final class KafkaApis {
             case OFFSET_FETCH -> PendingResponse.of(new GroupOffsetsHandler(context).fetch(request, caller));
             case INIT_PRODUCER_ID -> PendingResponse.of(initProducerId(request, caller));
             case JOIN_GROUP, SYNC_GROUP, HEARTBEAT, LEAVE_GROUP, CONSUMER_GROUP_HEARTBEAT ->
-                orError(
-                        request,
-                        request.api() == SupportedApi.SYNC_GROUP ? KafkaErrors::ofSyncGroup : KafkaErrors::ofMembership,
-                        () -> new MembershipHandler(context, request, caller).handle());
+                membership(request, caller);
+            case SHARE_GROUP_HEARTBEAT, SHARE_GROUP_DESCRIBE, SHARE_FETCH, SHARE_ACKNOWLEDGE -> share(request, caller);
             case LIST_GROUPS, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE, DELETE_GROUPS ->
                 coordinator(request, new GroupAdminHandler(context, request, caller)::handle);
             case OFFSET_DELETE -> coordinator(request, () -> new GroupOffsetsHandler(context).delete(request, caller));
@@ -114,6 +132,29 @@ public final class KafkaApis {
             case CREATE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN ->
                 noDelegationTokens(request);
             case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> throw request.noHandler(); // see KafkaConnection
+        };
+    }
+
+    private PendingResponse membership(KafkaRequest request, CallContext caller) {
+        return orError(
+                request,
+                request.api() == SupportedApi.SYNC_GROUP ? KafkaErrors::ofSyncGroup : KafkaErrors::ofMembership,
+                new MembershipHandler(context, request, caller)::handle);
+    }
+
+    private PendingResponse share(KafkaRequest request, CallContext caller) {
+        return switch (request.api()) {
+            case SHARE_GROUP_HEARTBEAT ->
+                orError(
+                        request,
+                        KafkaErrors::ofShareHeartbeat,
+                        new ShareMembershipHandler(context, request, caller)::heartbeat);
+            case SHARE_GROUP_DESCRIBE ->
+                coordinator(request, new ShareMembershipHandler(context, request, caller)::describe);
+            case SHARE_FETCH -> PendingResponse.of(shares.fetch(request.body(ShareFetchRequestData.class), caller));
+            case SHARE_ACKNOWLEDGE ->
+                PendingResponse.of(shares.acknowledge(request.body(ShareAcknowledgeRequestData.class), caller));
+            default -> throw request.noHandler();
         };
     }
 

@@ -8,15 +8,18 @@ import io.flotilla.broker.api.data.ProducerIdSource;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.api.metadata.MetadataApi;
+import io.flotilla.broker.api.share.KafkaShareApi;
 import io.flotilla.broker.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.security.QuotaKey;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -57,6 +60,7 @@ public record KafkaContext(
             ProducerIdSource producerIds,
             GroupApi groups,
             KafkaTransactionApi transactions,
+            KafkaShareApi shares,
             AdminApi admin,
             MetadataApi metadata,
             IsolationDetector isolation) {}
@@ -86,6 +90,10 @@ public record KafkaContext(
         return apis.transactions();
     }
 
+    KafkaShareApi shares() {
+        return apis.shares();
+    }
+
     MetadataImage image() {
         return data.partitions().image();
     }
@@ -96,6 +104,19 @@ public record KafkaContext(
                 .controllerRevision()
                 .get()
                 .thenCompose(revision -> revisions.awaitBestEffort(Math.max(1, revision), caller));
+    }
+
+    /** Caps a response at one second of the consumer's byte quota, so that it causes only a short throttle. */
+    long quotaBytes(CallContext caller) {
+        return security.quotas()
+                .find(caller, QuotaKey.Type.CONSUMER_BYTE_RATE)
+                .map(ClientQuotas.Quota::limit)
+                .orElse(Long.MAX_VALUE);
+    }
+
+    /** The size limit of a buffered fetch response, within the consumer's quota and the memory budget; at least 1. */
+    int responseBytesMax(int requested, CallContext caller) {
+        return (int) Math.max(1, Math.min(quotaBytes(caller), Math.min(requested, budget.responseAllowance())));
     }
 
     long nowNanos() {

@@ -5,7 +5,6 @@ import io.flotilla.broker.api.data.FetchApi;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.broker.partition.request.FetchResult;
-import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;
@@ -123,20 +122,8 @@ final class PendingFetch {
         return fetch.result;
     }
 
-    /** Caps a response at one second of the consumer's byte quota, so that it causes only a short throttle. */
-    private long quotaBytes() {
-        return context.security()
-                .quotas()
-                .find(caller, QuotaKey.Type.CONSUMER_BYTE_RATE)
-                .map(ClientQuotas.Quota::limit)
-                .orElse(Long.MAX_VALUE);
-    }
-
     private void poll() {
-        int bytesMax = (int) Math.max(
-                1,
-                Math.min(
-                        quotaBytes(), Math.min(body.maxBytes(), context.budget().responseAllowance())));
+        int bytesMax = context.responseBytesMax(body.maxBytes(), caller);
         poll(bytesMax, bytesMax);
     }
 
@@ -209,8 +196,8 @@ final class PendingFetch {
             continueOnReader(() -> read(bytesMax, partitionBytesMax));
             return;
         }
-        int bytes =
-                reader.tryRead(request, ready, quotaBytes(), context.budget().responseAllowance());
+        int bytes = reader.tryRead(
+                request, ready, context.quotaBytes(caller), context.budget().responseAllowance());
         if (bytes != FetchReader.DECLINED) {
             onRead(bytes, bytesMax);
         } else if (isCapped(bytesMax) && partitionBytesMax == bytesMax && shareBytes(bytesMax) < bytesMax) {

@@ -42,6 +42,30 @@ public final class KafkaErrors {
         };
     }
 
+    /** The Java share consumer throws IllegalStateException on a code that it does not expect. */
+    public static Errors ofShareFetch(FlotillaError error) {
+        return switch (error.code()) {
+            case UNKNOWN_TOPIC_OR_PARTITION,
+                    UNKNOWN_TOPIC_ID,
+                    TOPIC_AUTHORIZATION_FAILED,
+                    KAFKA_STORAGE_ERROR,
+                    CORRUPT_MESSAGE -> same(error);
+            case GROUP_ID_NOT_FOUND -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case FENCED_STATE_EPOCH -> Errors.NOT_LEADER_OR_FOLLOWER;
+            default -> error.code().retriable() ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_SERVER_ERROR;
+        };
+    }
+
+    public static Errors ofShareAcknowledge(FlotillaError error) {
+        return error.code() == ErrorCode.INVALID_RECORD_STATE || error.code() == ErrorCode.INVALID_REQUEST
+                ? same(error)
+                : ofShareFetch(error);
+    }
+
+    public static Errors ofShareHeartbeat(FlotillaError error) {
+        return error.code() == ErrorCode.INCONSISTENT_GROUP_PROTOCOL ? Errors.GROUP_ID_NOT_FOUND : ofMembership(error);
+    }
+
     /** For ListOffsets, OffsetForLeaderEpoch and DescribeProducers. */
     public static Errors ofOffsetLookup(FlotillaError error, boolean knowsOffsetNotAvailable) {
         return switch (error.code()) {

@@ -6,6 +6,7 @@ import java.util.Objects;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -86,6 +87,9 @@ public record KafkaRequest(
         }
         ApiMessage response =
                 parsed.getErrorResponse(0, error.exception(message)).data();
+        if (response instanceof ShareGroupHeartbeatResponseData share) {
+            return share.setErrorMessage(message);
+        }
         return response instanceof ConsumerGroupHeartbeatResponseData heartbeat
                 ? heartbeat.setErrorMessage(message)
                 : response;

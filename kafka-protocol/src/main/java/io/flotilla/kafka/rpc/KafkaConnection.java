@@ -43,9 +43,11 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.ShareFetchResponse;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,13 +126,15 @@ final class KafkaConnection extends ChannelDuplexHandler {
         this.host = ClientSecurity.host(channel);
         this.session =
                 new SaslSession(context.security(), channel, context.data().clock(), reauthMs);
-        this.apis = new KafkaApis(context, channel.eventLoop(), account, NettyRecords.factory(channel));
+        this.apis = new KafkaApis(
+                context, channel.eventLoop(), account, NettyRecords.factory(channel), session::hasExpired);
     }
 
     /** Closes the connection once the requests that have started have their responses. Any thread. */
     void shutDown() {
         execute(() -> {
             draining = true;
+            apis.endShareWait();
             Header oldest = inFlight.isEmpty() ? null : inFlight.element().header();
             if (oldest != null && LONG_POLLS.contains(oldest.api())) {
                 cancelInFlight();
@@ -354,6 +358,14 @@ final class KafkaConnection extends ChannelDuplexHandler {
             long delayNanos = quotas.record(caller, QuotaKey.Type.CONSUMER_BYTE_RATE, bytes);
             fetched.setThrottleTimeMs(millis(delayNanos));
             mute(delayNanos);
+        } else if (caller != null && response instanceof ShareFetchResponseData fetched) {
+            long bytes = fetched.responses().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .mapToLong(ShareFetchResponse::recordsSize)
+                    .sum();
+            long delayNanos = quotas.record(caller, QuotaKey.Type.CONSUMER_BYTE_RATE, bytes);
+            fetched.setThrottleTimeMs(millis(delayNanos));
+            mute(delayNanos);
         }
     }
 
@@ -454,6 +466,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
         closed = true;
         cancelInFlight();
+        apis.close();
         if (unmuteTimer != null) {
             unmuteTimer.cancel(false);
         }

@@ -32,6 +32,9 @@ final class KafkaBroker implements AutoCloseable {
                 transaction.state.log.min.isr=1
                 transaction.state.log.num.partitions=1
                 transaction.abort.timed.out.transaction.cleanup.interval.ms=200
+                share.coordinator.state.topic.replication.factor=1
+                share.coordinator.state.topic.min.isr=1
+                share.coordinator.state.topic.num.partitions=1
                 group.initial.rebalance.delay.ms=0
                 log.dirs=%s
                 """.formatted(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Lists;
+import com.google.common.primitives.Bytes;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.TopicPartition;
@@ -13,6 +14,7 @@ import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.Segments;
+import io.flotilla.system.support.ShareRequests;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
@@ -420,6 +422,8 @@ class KafkaWireTest {
     @Test
     void mutatedOrTruncatedFrameAffectsOnlyItsConnection() throws IOException {
         Uuid id = create("fuzzed", Map.of());
+        var share = new ShareRequests("fuzzed-share", "member", "fuzzed", id);
+        var range = ShareRequests.Range.of(0, 1, 1, 2);
         List<byte[]> seeds = List.of(
                 KafkaSocket.frame(KafkaRequests.produce("fuzzed", -1, RECORD), 3, 1),
                 KafkaSocket.frame(
@@ -427,6 +431,11 @@ class KafkaWireTest {
                 KafkaSocket.frame(KafkaRequests.fetch("fuzzed", id, 0), 4, 1),
                 KafkaSocket.frame(KafkaRequests.fetch("fuzzed", id, 0), 16, 1),
                 KafkaSocket.frame(KafkaRequests.metadata("fuzzed"), 12, 1),
+                KafkaSocket.frame(share.heartbeat(0), 1, 1),
+                Bytes.concat(
+                        KafkaSocket.frame(share.fetch(0, 5), 2, 1),
+                        KafkaSocket.frame(share.fetch(1, 5, range), 2, 2),
+                        KafkaSocket.frame(share.acknowledge(2, range), 2, 3)),
                 KafkaSocket.frame(KafkaRequests.listOffsets("fuzzed", 5), 7, 1),
                 KafkaSocket.frame(KafkaRequests.epochEnd("fuzzed"), 4, 1),
                 KafkaSocket.frame(KafkaRequests.findCoordinator("fuzzed", 4), 4, 1),

@@ -122,9 +122,10 @@ class AuthorizationRulesTest {
             group.DESCRIBE_CONFIGS: DESCRIBE_CONFIGS group
             group.ALTER_CONFIGS: ALTER_CONFIGS group, INCREMENTAL_ALTER_CONFIGS group
             group.READ: SYNC_GROUP, HEARTBEAT, LEAVE_GROUP
-            group.READ topic.DESCRIBE: JOIN_GROUP, CONSUMER_GROUP_HEARTBEAT
-            group.READ topic.READ: OFFSET_COMMIT
-            group.DESCRIBE: FIND_COORDINATOR, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE
+            group.READ topic.DESCRIBE: JOIN_GROUP, CONSUMER_GROUP_HEARTBEAT, SHARE_GROUP_HEARTBEAT
+            group.READ topic.READ: OFFSET_COMMIT, SHARE_FETCH
+            group.READ: SHARE_ACKNOWLEDGE
+            group.DESCRIBE: FIND_COORDINATOR, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE, SHARE_GROUP_DESCRIBE
             group.DESCRIBE topic.DESCRIBE: OFFSET_FETCH
             group.DELETE: DELETE_GROUPS
             group.DELETE topic.READ: OFFSET_DELETE
@@ -292,7 +293,8 @@ class AuthorizationRulesTest {
     }
 
     private static Reply kafka(TlsClient client, SupportedApi api, String group, String variant) throws IOException {
-        boolean byId = api.key() == ApiKeys.FETCH || api.key() == ApiKeys.PRODUCE;
+        boolean byId =
+                Set.of(ApiKeys.FETCH, ApiKeys.PRODUCE, ApiKeys.SHARE_FETCH).contains(api.key());
         var samples = new KafkaSamples(NAME, byId ? topicId() : Uuid.ZERO_UUID, group, SASL_USER);
         short version = api == SupportedApi.ADD_PARTITIONS_TO_TXN ? 3 : api.maxVersion(); // later ones are for brokers
         ApiMessage request = samples.request(api.key(), version, variant);

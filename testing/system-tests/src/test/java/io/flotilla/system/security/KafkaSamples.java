@@ -74,7 +74,10 @@ final class KafkaSamples {
         set("range", "protocols.name");
         set(ConsumerProtocol.serializeSubscription(new Subscription(List.of(topic))), "protocols.metadata");
         set(KafkaRequests.records(CompressionType.NONE, 1), "records");
-        set(topicId, "FETCH.topic_id PRODUCE.topic_id");
+        set(topicId, "FETCH.topic_id PRODUCE.topic_id SHARE_FETCH.topic_id");
+        set("member", "SHARE_GROUP_HEARTBEAT.member_id SHARE_FETCH.member_id SHARE_ACKNOWLEDGE.member_id");
+        set(1, "SHARE_FETCH.max_records");
+        set(NONE, "SHARE_FETCH.acknowledgement_batches");
         set("__cluster_metadata", "DESCRIBE_QUORUM.topic_name");
         set(Uuid.randomUuid().toString(), "CONSUMER_GROUP_HEARTBEAT.member_id");
         set(new Object[0], "CONSUMER_GROUP_HEARTBEAT.topic_partitions");

@@ -1,0 +1,162 @@
+package io.flotilla.kafka.record;
+
+import io.flotilla.broker.log.segment.CorruptLogException;
+import io.flotilla.broker.log.segment.LogSlice;
+import io.flotilla.broker.log.segment.LogTruncatedException;
+import io.flotilla.broker.queue.AcquireResult;
+import io.flotilla.broker.queue.ShareLogReader;
+import io.flotilla.broker.share.Acquisition;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.kafka.common.record.internal.BaseRecords;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordsSend;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the batches that hold the locked records of one ShareFetch response, up to its size limit. The client skips
+ * their other records. They are copied to the heap, since redelivered records can be anywhere in the log. Used by one
+ * thread, which it blocks.
+ */
+public final class AcquiredBatchReader {
+    private final SliceReader.Options options;
+    private final int bytesMax;
+    private final long nowNanos;
+    private int bytes;
+
+    /**
+     * @param nextOffset the locked records from this offset on are not in the batches
+     * @param failure why, unless the response is full
+     */
+    public record Batches(
+            MemoryRecords records,
+            long nextOffset,
+            @Nullable FlotillaError failure) {}
+
+    /** @param bytesMax at least 1; the response's first batch may exceed it */
+    public AcquiredBatchReader(boolean recompress, int bytesMax, long nowNanos) {
+        this.options = new SliceReader.Options(new HeapFactory(), recompress, true);
+        this.bytesMax = bytesMax;
+        this.nowNanos = nowNanos;
+    }
+
+    /** Reads the next partition of the response. */
+    public Batches read(AcquireResult.Locked locked) {
+        List<Acquisition.Delivery> records = locked.acquisition().records();
+        List<ByteBuffer> parts = new ArrayList<>();
+        long nextOffset = 0;
+        FlotillaError failure = null;
+        for (int i = 0; i < records.size() && bytes < bytesMax && failure == null; i++) {
+            long first = records.get(i).offset();
+            if (first < nextOffset) {
+                continue;
+            }
+            try (LogSlice slice = slice(locked.reader(), first, runEnd(records, i));
+                    var reader = new SliceReader(slice, options, nowNanos)) {
+                BaseRecords read = reader.read(bytes == 0 ? Integer.MAX_VALUE : bytesMax - bytes, bytesMax - bytes);
+                failure = reader.failure();
+                if (read.sizeInBytes() == 0) {
+                    break;
+                }
+                parts.add(read instanceof HeapRecords stored ? stored.batches() : ((MemoryRecords) read).buffer());
+                bytes += read.sizeInBytes();
+                nextOffset = reader.nextOffset();
+            } catch (LogTruncatedException | CorruptLogException | DiskException e) {
+                failure = FlotillaError.notApplied(
+                        ErrorCode.KAFKA_STORAGE_ERROR, "the log could not be read: " + e.getMessage());
+            } catch (FlotillaException e) {
+                failure = e.error();
+            }
+        }
+        return new Batches(MemoryRecords.readableRecords(join(parts)), nextOffset, failure);
+    }
+
+    /** The offset after the consecutive records that start at this index. */
+    private static long runEnd(List<Acquisition.Delivery> records, int from) {
+        long end = records.get(from).offset();
+        for (int i = from; i < records.size() && records.get(i).offset() == end; i++) {
+            end++;
+        }
+        return end;
+    }
+
+    /** The whole batches below the end, or else the one batch that spans it. */
+    private LogSlice slice(ShareLogReader log, long first, long end) {
+        LogSlice whole = log.slice(first, bytesMax - bytes, end);
+        if (!whole.isEmpty()) {
+            return whole;
+        }
+        whole.close();
+        return log.slice(first, 0, log.readableEnd());
+    }
+
+    private static ByteBuffer join(List<ByteBuffer> parts) {
+        if (parts.size() == 1) {
+            return parts.get(0);
+        }
+        ByteBuffer joined = ByteBuffer.allocate(
+                parts.stream().mapToInt(ByteBuffer::remaining).sum());
+        parts.forEach(joined::put);
+        return joined.flip();
+    }
+
+    private static final class HeapFactory implements StoredRecords.Factory {
+        @Override
+        public boolean supportsFiles() {
+            return false;
+        }
+
+        @Override
+        public @Nullable StoredRecords inFile(LogSlice slice) {
+            return null;
+        }
+
+        @Override
+        public StoredRecords inBuffer(int bytes) {
+            return new HeapRecords(ByteBuffer.allocate(bytes));
+        }
+    }
+
+    /** Moves the added ranges together at the start of the buffer. */
+    private static final class HeapRecords implements StoredRecords {
+        private final ByteBuffer buffer;
+        private int size;
+
+        HeapRecords(ByteBuffer buffer) {
+            this.buffer = buffer;
+        }
+
+        @Override
+        public ByteBuffer buffer() {
+            return buffer;
+        }
+
+        @Override
+        public void add(int position, int length) {
+            buffer.put(size, buffer, position, length);
+            size += length;
+        }
+
+        ByteBuffer batches() {
+            return buffer.slice(0, size);
+        }
+
+        @Override
+        public int sizeInBytes() {
+            return size;
+        }
+
+        @Override
+        public RecordsSend<? extends BaseRecords> toSend() {
+            return MemoryRecords.readableRecords(batches()).toSend();
+        }
+
+        @Override
+        public void close() {}
+    }
+}
