@@ -74,8 +74,8 @@ public final class QueuesCommand implements Callable<Integer> {
     @Option(names = "--warm-up", description = "seconds of filling and draining per system and client (default 20)")
     private int warmUp = 20;
 
-    @Option(names = "--duration", description = "seconds that a backlog should take to drain (default 4)")
-    private int duration = 4;
+    @Option(names = "--duration", description = "seconds that a backlog should take to drain (default 3)")
+    private int duration = 3;
 
     @Option(names = "--consumers", description = "consumers, and partitions or queues (default 6)")
     private int consumers = 6;
