@@ -95,7 +95,8 @@ final class PendingReceive {
 
     /** @param number differs between calls, and selects the loop and the first leader */
     CompletableFuture<ReceiveResponse> start(int number) {
-        rotation = number;
+        // Hashed: the numbers of a consumer's calls can have a period, which would select the same leader every time.
+        rotation = (number * 0x9E3779B9) >>> Short.SIZE;
         loopHash = number;
         var topics = request.getTopicsList().stream()
                 .map(topic -> context.topics().resolve(topic, 0, AclOperation.READ, caller))
