@@ -58,7 +58,9 @@ public final class SharePartition {
     /** The state epoch in the high 32 bits, and a counter in the low ones. */
     private long lastLockId;
 
-    private long writeNumber;
+    private long lastTickMs = Long.MAX_VALUE;
+
+private long writeNumber;
 
     /** The next offset of the last write; pages describe the offsets below it. */
     private long writtenNext;
@@ -424,11 +426,29 @@ public final class SharePartition {
 
     /** Ends the locks and waits that are due. */
     public void tick(EventTime now) {
+if (now.wallMs() < lastTickMs - ShareGroupConfig.LOCK_MS_MAX) { // the first tick, or the clock was set back
+endDeadlinesOfWrongClock(now);
+}
+lastTickMs = now.wallMs();
         while (firstDeadlineMs(records.locked) <= now.wallMs()) {
             revoke(records.locked.first(), LockAck.DEFAULT_DELAY, now);
         }
         while (firstDeadlineMs(records.waiting) <= now.wallMs()) {
             records.move(records.waiting.first(), ShareState.SHARE_STATE_AVAILABLE, 0);
+        }
+    }
+
+    /** Ends the locks and back-offs that last 12 hours longer than any can, since a clock far ahead has set them. */
+    private void endDeadlinesOfWrongClock(EventTime now) {
+        long backoffMsMax = Math.max(ShareGroupConfig.LOCK_MS_MAX, Math.max(config.backoffMs(), config.backoffMaxMs()));
+        long latestNowMs = now.wallMs() + ShareGroupConfig.LOCK_MS_MAX;
+        for (ShareRecord record : List.copyOf(records.byOffset.values())) {
+            long leftMs = record.deadlineMs - latestNowMs;
+            if (record.isLocked() && leftMs > ShareGroupConfig.LOCK_MS_MAX) {
+                revoke(record, 0, now);
+            } else if (record.deliveries > 0 && leftMs > backoffMsMax) {
+                records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+            }
         }
     }
 
