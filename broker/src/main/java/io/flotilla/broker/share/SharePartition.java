@@ -60,7 +60,7 @@ public final class SharePartition {
 
     private long lastTickMs = Long.MAX_VALUE;
 
-private long writeNumber;
+    private long writeNumber;
 
     /** The next offset of the last write; pages describe the offsets below it. */
     private long writtenNext;
@@ -426,10 +426,10 @@ private long writeNumber;
 
     /** Ends the locks and waits that are due. */
     public void tick(EventTime now) {
-if (now.wallMs() < lastTickMs - ShareGroupConfig.LOCK_MS_MAX) { // the first tick, or the clock was set back
-endDeadlinesOfWrongClock(now);
-}
-lastTickMs = now.wallMs();
+        if (now.wallMs() < lastTickMs - ShareGroupConfig.LOCK_MS_MAX) { // the first tick, or the clock was set back
+            endDeadlinesOfWrongClock(now);
+        }
+        lastTickMs = now.wallMs();
         while (firstDeadlineMs(records.locked) <= now.wallMs()) {
             revoke(records.locked.first(), LockAck.DEFAULT_DELAY, now);
         }

@@ -4,12 +4,12 @@ import static io.flotilla.broker.share.ShareFixture.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.ShareProgress;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import io.flotilla.model.image.ShareGroupConfig;
 
 class SharePartitionTest {
 
@@ -34,39 +34,42 @@ class SharePartitionTest {
     }
 
     @Test
-void locksAndBackOffsThatAWrongClockHasSetAYearAheadEndButDelaysStay() {
-long yearMs = 365 * 86_400_000L;
-var queue = new ShareFixture("share.retry.backoff.ms", "100");
-queue.scanUnordered(2);
-queue.partition.onScanned(List.of(new ScannedRecord(2, 2, queue.nowMs, queue.nowMs + 2 * yearMs, 0, 100)), 3, 1, queue.now());
-queue.after(yearMs);
-queue.ack(queue.acquire(2), 1, LockAction.RELEASE);
-queue.commit();
+    void locksAndBackOffsThatAWrongClockHasSetAYearAheadEndButDelaysStay() {
+        long yearMs = 365 * 86_400_000L;
+        var queue = new ShareFixture("share.retry.backoff.ms", "100");
+        queue.scanUnordered(2);
+        queue.partition.onScanned(
+                List.of(new ScannedRecord(2, 2, queue.nowMs, queue.nowMs + 2 * yearMs, 0, 100)), 3, 1, queue.now());
+        queue.after(yearMs);
+        queue.ack(queue.acquire(2), 1, LockAction.RELEASE);
+        queue.commit();
 
-queue.after(-yearMs);
-queue.after(100);
-assertThat(offsets(queue.acquire(9))).as("after the clock is corrected").containsExactly(0L, 1L);
+        queue.after(-yearMs);
+        queue.after(100);
+        assertThat(offsets(queue.acquire(9))).as("after the clock is corrected").containsExactly(0L, 1L);
 
-queue.failOver();
-queue.after(0);
-queue.after(100);
-assertThat(offsets(queue.acquire(9))).as("on a leader with a correct clock").containsExactly(0L, 1L);
-}
+        queue.failOver();
+        queue.after(0);
+        queue.after(100);
+        assertThat(offsets(queue.acquire(9)))
+                .as("on a leader with a correct clock")
+                .containsExactly(0L, 1L);
+    }
 
-@Test
-void longestLockSurvivesAFailoverToALeaderWhoseClockIsBehind() {
-var queue = new ShareFixture("share.record.lock.duration.ms", Integer.toString(ShareGroupConfig.LOCK_MS_MAX));
-queue.scanUnordered(1);
-Acquisition lock = queue.acquire(1);
-queue.commit();
+    @Test
+    void longestLockSurvivesAFailoverToALeaderWhoseClockIsBehind() {
+        var queue = new ShareFixture("share.record.lock.duration.ms", Integer.toString(ShareGroupConfig.LOCK_MS_MAX));
+        queue.scanUnordered(1);
+        Acquisition lock = queue.acquire(1);
+        queue.commit();
 
-queue.failOver();
-queue.after(-3_600_000);
+        queue.failOver();
+        queue.after(-3_600_000);
 
-assertThat(queue.ack(lock, 0, LockAction.ACCEPT)).isEmpty();
-}
+        assertThat(queue.ack(lock, 0, LockAction.ACCEPT)).isEmpty();
+    }
 
-@Test
+    @Test
     void locksAreLimited() {
         var queue = new ShareFixture("share.partition.max.record.locks", "100");
         queue.scanUnordered(150);
