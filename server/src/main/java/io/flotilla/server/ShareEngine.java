@@ -5,6 +5,7 @@ import io.flotilla.broker.api.share.KafkaShareApi;
 import io.flotilla.broker.api.share.PeerShareHandler;
 import io.flotilla.broker.api.share.ShareRouter;
 import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.peer.GrpcSharePeers;
 import io.flotilla.broker.queue.SharePartitionManager;
 import io.flotilla.broker.queue.SharePorts;
@@ -51,7 +52,11 @@ final class ShareEngine {
                         quota),
                 base.ports.gatewayLoops());
         this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image);
-        this.handler = new PeerShareHandler(groups.shards, partitions, base.ports.readers());
+        this.handler = new PeerShareHandler(
+                groups.shards,
+                partitions,
+                base.ports.readers(),
+                new MemoryPool(base.budget.limitBytes() / 16, base.budget::addPooled));
     }
 
     private CompletableFuture<ShareResponse> handle(ShareRequest request) {

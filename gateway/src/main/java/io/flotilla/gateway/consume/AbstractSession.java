@@ -2,9 +2,9 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.network.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
-import io.flotilla.gateway.consume.MemoryPool.Lease;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

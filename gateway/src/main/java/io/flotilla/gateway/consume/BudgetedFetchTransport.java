@@ -1,9 +1,9 @@
 package io.flotilla.gateway.consume;
 
+import io.flotilla.broker.network.MemoryPool.Lease;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.routing.Location;
 import io.flotilla.gateway.cluster.GatewayContext;
-import io.flotilla.gateway.consume.MemoryPool.Lease;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;

@@ -141,7 +141,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 .setMaxMessageBytes(given.getMaxMessageBytes())
                 .build();
         queues.check(receive, caller);
-        reserveStateBytes((long) prefetch * RECEIPT_BYTES, List.of());
+        reserveStateBytes((long) prefetch * RECEIPT_BYTES, receive.getTopicsList());
         subscription = receive;
         unresolvedTopics = receive.getTopicsCount();
         receive.getTopicsList().forEach(name -> requireTopic(name, 0, topic -> unresolvedTopics--));
@@ -149,7 +149,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     /** A record's place in the prefetch window is free at once, so that the next Receive overlaps with the write. */
     private void acknowledge(String group, List<Acknowledgement> acks, long bytes) {
-        CompletableFuture<AcknowledgeResponse> confirmed = queues.acknowledge(
+        CompletableFuture<AcknowledgeResponse> confirmed = queues.acknowledgeForStream(
                 AcknowledgeRequest.newBuilder()
                         .setGroup(group)
                         .addAllAcknowledgements(acks)
@@ -216,7 +216,8 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         if (now < receiveNanos) {
             return receiveNanos - now;
         } else if (room > 0 && receiving == null && receiveFailure == null && unresolvedTopics == 0) {
-            receiving = queues.receive(current.toBuilder().setMaxRecords(room).build(), caller);
+            receiving = queues.receiveForStream(
+                    current.toBuilder().setMaxRecords(room).build(), caller);
             var unused = receiving.whenComplete((response, error) -> execute(() -> {
                 receiving = null;
                 if (error == null) {
@@ -272,7 +273,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             expired.forEach(locked::remove);
             timedOut.addAll(expired);
             if (!expired.isEmpty()) {
-                var unused = queues.acknowledge(
+                var unused = queues.acknowledgeForStream(
                         request(current, expired, release("not acknowledged within " + processingTimeoutMs + " ms")),
                         broker(now + RELEASE_TIMEOUT_NANOS));
             }
@@ -280,7 +281,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 var renewal = Acknowledgement.newBuilder()
                         .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW)
                         .setDelayMs(current.getLockMs());
-                var unused = queues.acknowledge(request(current, renewed, renewal), broker(renewNanos));
+                var unused = queues.acknowledgeForStream(request(current, renewed, renewal), broker(renewNanos));
             }
         }
         return locked.isEmpty() ? NEVER : renewNanos - now;
@@ -293,7 +294,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             List<String> receipts = List.copyOf(locked.keySet());
             locked.clear();
             CompletableFuture<AcknowledgeResponse> released = cancelled
-                    ? queues.acknowledge(
+                    ? queues.acknowledgeForStream(
                             request(
                                     current,
                                     receipts,

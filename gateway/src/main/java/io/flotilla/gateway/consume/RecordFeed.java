@@ -1,5 +1,6 @@
 package io.flotilla.gateway.consume;
 
+import io.flotilla.broker.network.MemoryPool.Lease;
 import io.flotilla.client.internal.fetch.FetchBuffer;
 import io.flotilla.client.internal.fetch.FetchEvent;
 import io.flotilla.client.internal.fetch.FetchSettings;
@@ -10,7 +11,6 @@ import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
-import io.flotilla.gateway.consume.MemoryPool.Lease;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

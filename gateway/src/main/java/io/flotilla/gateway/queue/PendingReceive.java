@@ -2,6 +2,7 @@ package io.flotilla.gateway.queue;
 
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.share.ShareRouter;
+import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.share.Receipt;
 import io.flotilla.broker.share.ShareGroups;
@@ -24,22 +25,27 @@ import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceiveResponse;
 import io.flotilla.proto.v1.ReceivedRecord;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
-import java.util.Deque;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Receive request. It asks the leaders of each topic in turn. If none has records, it waits at all of them without
- * locking anything, and starts again when one does. Confined to a loop.
+ * One Receive request. In a round, it asks the leaders of each topic in turn. If none has records, it waits at the
+ * empty partitions without locking anything, and starts another round when one has records, or to retry those that
+ * failed. A slow leader does not hold up the round; its records are returned if another leader's came first. Confined
+ * to a loop.
  */
 final class PendingReceive {
 
@@ -51,38 +57,64 @@ final class PendingReceive {
     /** How long even a request without a wait retries, for example while a coordinator is loading. */
     private static final long RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    /** The same, if only some of its partitions fail. */
+    private static final long PARTIAL_RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long BACKOFF_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long BACKOFF_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+
+    /** The next leader is asked if one has not responded for this long. */
+    private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final GatewayContext context;
     private final ShareRouter router;
+    private final Map<Integer, Long> slowUntilNanos;
     private final ReceiveRequest request;
     private final CallContext caller;
     private final Runnable checkGroup;
     private final long waitEndNanos;
     private final long retryEndNanos;
+    private final long partialRetryEndNanos;
     private final CompletableFuture<ReceiveResponse> result = new CompletableFuture<>();
-    private final Deque<Target> untried = new ArrayDeque<>();
-    private final List<CompletableFuture<ShareResponse>> waits = new ArrayList<>();
-    private int rotation;
-    private int rounds;
-    private int loopHash;
 
-    /** Of the current round: the last error, and whether any leader has responded without one. */
+    /** The leaders that have yet to respond, although the round has moved on. */
+    private final Set<Integer> overdue = new TreeSet<>();
+
+    /** Of the current round: whom to ask, the partitions without records by leader, and the last error. */
+    private final List<Target> untried = new ArrayList<>();
+
+    private final Map<Integer, Set<SharePartitionId>> empty = new TreeMap<>();
     private @Nullable FlotillaError error;
 
-    private boolean anyEmpty;
+    /** Whether the round is waiting for a leader that is not overdue. */
+    private boolean asking;
 
-    private record Target(int broker, List<SharePartitionId> partitions) {}
+    private final List<CompletableFuture<ShareResponse>> waits = new ArrayList<>();
 
-    /** @param checkGroup throws if the caller may no longer use the group */
+    /** Tells the current waits from those that ended just before they were cancelled. */
+    private int waitGeneration;
+
+    private ControlLoop.Timer waitTimer = ControlLoop.Timer.NONE;
+    private long backoffNanos = BACKOFF_NANOS_MIN;
+    private int rotation;
+    private int loopHash;
+
+    private record Target(int broker, Collection<SharePartitionId> partitions) {}
+
+    /**
+     * @param slowUntilNanos shared by all requests: by broker id, until when a leader is asked last
+     * @param checkGroup throws if the caller may no longer use the group
+     */
     PendingReceive(
             GatewayContext context,
             ShareRouter router,
+            Map<Integer, Long> slowUntilNanos,
             ReceiveRequest request,
             CallContext caller,
             Runnable checkGroup) {
         this.context = context;
         this.router = router;
+        this.slowUntilNanos = slowUntilNanos;
         this.request = request;
         this.checkGroup = checkGroup;
         long nowNanos = context.clock().nanos();
@@ -91,6 +123,7 @@ final class PendingReceive {
         long allowedNanos = (this.caller.deadlineNanos() - nowNanos) / 10 * 9;
         this.waitEndNanos = nowNanos + Math.min(waitNanos, allowedNanos);
         this.retryEndNanos = nowNanos + Math.min(Math.max(waitNanos, RETRY_NANOS_MAX), allowedNanos);
+        this.partialRetryEndNanos = nowNanos + Math.min(Math.max(waitNanos, PARTIAL_RETRY_NANOS_MAX), allowedNanos);
     }
 
     /** @param number differs between calls, and selects the loop and the first leader */
@@ -101,62 +134,103 @@ final class PendingReceive {
         var topics = request.getTopicsList().stream()
                 .map(topic -> context.topics().resolve(topic, 0, AclOperation.READ, caller))
                 .toList();
-        then(CompletableFutures.allAsList(topics), resolved -> startRound(), this::fail);
+        then(CompletableFutures.allAsList(topics), resolved -> startRound(OptionalInt.empty()), this::fail);
         var unused = result.whenComplete(
                 (response, failure) -> context.loop(loopHash).execute(this::cancelWaits));
         return result;
     }
 
-    private void startRound() {
-        rounds++;
+    /** @param ready a leader that has records, and is asked before the topic's other leaders */
+    private void startRound(OptionalInt ready) {
+        cancelWaits();
         checkGroup.run();
         error = null;
-        anyEmpty = false;
+        empty.clear();
         untried.clear();
-        for (String topic : request.getTopicsList()) {
-            List<Target> leaders = new ArrayList<>(leaders(List.of(topic)));
+        for (String topic : new LinkedHashSet<>(request.getTopicsList())) {
+            List<Target> leaders = leaders(topic);
             Collections.rotate(leaders, -Math.floorMod(rotation, leaders.size()));
+            ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.broker() != broker)));
             untried.addAll(leaders);
         }
+        long nowNanos = context.clock().nanos();
+        Map<Integer, Long> slow = Map.copyOf(slowUntilNanos); // other loops change it
+        untried.sort(Comparator.comparing(target -> slow.getOrDefault(target.broker(), nowNanos) > nowNanos));
         rotation++;
         tryNext();
     }
 
-    private List<Target> leaders(List<String> topics) {
-        Map<Integer, List<SharePartitionId>> byLeader = new TreeMap<>();
-        for (String name : new LinkedHashSet<>(topics)) {
-            context.topics().authorize(name, AclOperation.READ, caller);
-            TopicImage topic = context.image()
-                    .get()
-                    .topics()
-                    .named(name)
-                    .orElseThrow(() -> FlotillaError.notApplied(
-                                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '" + name + "' was deleted")
-                            .exception());
-            for (int number = 0; number < topic.partitions().size(); number++) {
-                byLeader.computeIfAbsent(topic.partitions().get(number).leader(), broker -> new ArrayList<>())
-                        .add(ShareGroups.message(new PartitionId(topic.id(), number)));
-            }
+    private List<Target> leaders(String name) {
+        context.topics().authorize(name, AclOperation.READ, caller);
+        TopicImage topic = context.image()
+                .get()
+                .topics()
+                .named(name)
+                .orElseThrow(() -> FlotillaError.notApplied(
+                                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '" + name + "' was deleted")
+                        .exception());
+        Map<Integer, Target> byLeader = new TreeMap<>();
+        for (int number = 0; number < topic.partitions().size(); number++) {
+            byLeader.computeIfAbsent(
+                            topic.partitions().get(number).leader(), broker -> new Target(broker, new ArrayList<>()))
+                    .partitions()
+                    .add(ShareGroups.message(new PartitionId(topic.id(), number)));
         }
-        return byLeader.entrySet().stream()
-                .map(entry -> new Target(entry.getKey(), entry.getValue()))
-                .toList();
+        return new ArrayList<>(byLeader.values());
     }
 
     private void tryNext() {
-        if (result.isDone()) {
+        if (result.isDone() || asking) {
             return;
         }
-        Target target = untried.poll();
-        if (target == null) {
-            endRound();
-            return;
+        cancelWaits();
+        for (int i = 0; i < untried.size(); i++) {
+            if (!overdue.contains(untried.get(i).broker())) {
+                ask(untried.remove(i));
+                return;
+            }
         }
-        // Never cancelled: records in a dropped response would stay locked.
+        endRound();
+    }
+
+    /** The call is never cancelled: records in a dropped response would stay locked. */
+    private void ask(Target target) {
+        if (!context.budget().makeRoom(context.budget().responseAllowance())) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.OVERLOADED,
+                            "unread responses fill network.memory.max.bytes="
+                                    + context.budget().limitBytes() + "; retry later or on another broker")
+                    .withRetryAfterMs(1_000)
+                    .exception();
+        }
+        asking = true;
+        CompletableFuture<ShareResponse> response = call(target, Math.max(1, request.getMaxRecords()), 0);
+        ControlLoop.Timer timer = context.loop(loopHash)
+                .after(
+                        SLOW_NANOS,
+                        () -> run(() -> {
+                            if (!response.isDone()) {
+                                slowUntilNanos.put(
+                                        target.broker(),
+                                        context.clock().nanos()
+                                                + TimeUnit.MILLISECONDS.toNanos(ShareRouter.TIMEOUT_MS));
+                                overdue.add(target.broker());
+                                asking = false;
+                                tryNext();
+                            }
+                        }));
+        Consumer<Runnable> onEnded = handle -> {
+            timer.cancel();
+            if (!overdue.remove(target.broker())) {
+                asking = false;
+            }
+            handle.run();
+            tryNext();
+        };
         then(
-                call(target, Math.max(1, request.getMaxRecords()), 0),
-                response -> onAcquired(response.getAcquired()),
-                this::onFailure);
+                response,
+                acquired -> onEnded.accept(() -> onAcquired(target, acquired.getAcquired())),
+                failure -> onEnded.accept(() -> onFailure(failure)));
     }
 
     private CompletableFuture<ShareResponse> call(Target target, int recordsMax, int waitMs) {
@@ -167,6 +241,7 @@ final class PendingReceive {
                         request.getMaxMessageBytes() == 0
                                 ? MESSAGE_BYTES_DEFAULT
                                 : Math.min(MESSAGE_BYTES_MAX, request.getMaxMessageBytes()))
+                .setMaxBytes(context.budget().responseAllowance())
                 .setLockMs(request.getLockMs())
                 .setWaitMs(waitMs);
         return router.peers()
@@ -176,20 +251,24 @@ final class PendingReceive {
                         waitMs + ShareRouter.TIMEOUT_MS);
     }
 
-    private void onAcquired(AcquiredRecords acquired) {
+    private void onAcquired(Target target, AcquiredRecords acquired) {
+        slowUntilNanos.remove(target.broker());
         if (acquired.getRecordsCount() > 0) {
             if (!result.complete(ReceiveResponse.newBuilder()
                     .addAllRecords(acquired.getRecordsList())
                     .build())) {
                 undo(acquired.getRecordsList());
             }
+            return;
         } else if (acquired.hasError()) {
             onFailure(Errors.ofMessage(acquired.getError()));
-        } else if (acquired.getFound()) {
-            startRound();
-        } else {
-            anyEmpty = true;
-            tryNext();
+        }
+        if (acquired.getFound()) { // compaction has removed them, but there may be more
+            untried.add(0, target);
+        } else if (acquired.getFailedCount() < target.partitions().size()) {
+            Set<SharePartitionId> partitions = empty.computeIfAbsent(target.broker(), broker -> new LinkedHashSet<>());
+            partitions.addAll(target.partitions());
+            acquired.getFailedList().forEach(partitions::remove);
         }
     }
 
@@ -210,7 +289,6 @@ final class PendingReceive {
     private void onFailure(FlotillaError cause) {
         if (cause.code().mayPass()) {
             error = cause;
-            tryNext();
         } else {
             fail(cause);
         }
@@ -218,37 +296,53 @@ final class PendingReceive {
 
     private void endRound() {
         long nowNanos = context.clock().nanos();
-        if (error != null && nowNanos < retryEndNanos) {
-            context.loop(loopHash).after(BACKOFF_NANOS, () -> run(this::startRound));
-        } else if (error != null && !anyEmpty) {
-            fail(error);
-        } else if (nowNanos >= waitEndNanos) {
+        long endNanos = waitEndNanos;
+        if (!overdue.isEmpty()) {
+            endNanos = retryEndNanos;
+        } else if (error != null && !empty.isEmpty()) {
+            endNanos = partialRetryEndNanos;
+        } else if (error != null) {
+            endNanos = error.code() == ErrorCode.OVERLOADED ? nowNanos : retryEndNanos;
+        }
+        if (nowNanos < endNanos) {
+            await(endNanos - nowNanos);
+        } else if (!empty.isEmpty()) {
             result.complete(ReceiveResponse.getDefaultInstance());
         } else {
-            await((int) TimeUnit.NANOSECONDS.toMillis(waitEndNanos - nowNanos) + 1);
+            fail(
+                    error != null
+                            ? error
+                            : FlotillaError.notApplied(
+                                    ErrorCode.REQUEST_TIMED_OUT,
+                                    "timed out waiting for the leaders on brokers " + overdue + "; retry"));
         }
     }
 
-    /** The leader that has records is asked first, unless topics must be tried in order. */
-    private void await(int waitMs) {
-        List<Target> leaders = leaders(request.getTopicsList());
-        for (int i = 0; i < leaders.size(); i++) {
-            int index = i;
-            int round = rounds;
-            CompletableFuture<ShareResponse> wait = call(leaders.get(i), 0, waitMs);
+    private void await(long leftNanos) {
+        int generation = waitGeneration;
+        empty.forEach((broker, partitions) -> {
+            CompletableFuture<ShareResponse> wait =
+                    call(new Target(broker, partitions), 0, (int) TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1);
             waits.add(wait);
             Runnable onEnded = () -> {
-                if (round == rounds) {
-                    cancelWaits();
-                    rotation = index;
-                    startRound();
+                if (generation == waitGeneration) {
+                    startRound(OptionalInt.of(broker));
                 }
             };
             then(wait, response -> onEnded.run(), failure -> onEnded.run());
+        });
+        ControlLoop loop = context.loop(loopHash);
+        if (error == null) {
+            waitTimer = loop.after(leftNanos, () -> run(this::tryNext));
+        } else {
+            waitTimer = loop.after(Math.min(backoffNanos, leftNanos), () -> run(() -> startRound(OptionalInt.empty())));
+            backoffNanos = Math.min(2 * backoffNanos, BACKOFF_NANOS_MAX);
         }
     }
 
     private void cancelWaits() {
+        waitGeneration++;
+        waitTimer.cancel();
         waits.forEach(wait -> wait.cancel(false));
         waits.clear();
     }

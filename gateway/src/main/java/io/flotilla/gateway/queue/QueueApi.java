@@ -2,6 +2,7 @@ package io.flotilla.gateway.queue;
 
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.share.ShareRouter;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.broker.share.Receipt;
@@ -33,8 +34,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 
 /**
  * Receives and acknowledges records of share groups through any broker. Both need READ on the group and the topics. An
@@ -44,21 +47,55 @@ public final class QueueApi {
 
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    /**
+     * Heap estimates: per unary call besides its gRPC stream, per partition that a Receive waits at, and per
+     * acknowledgement.
+     */
+    private static final int CALL_BYTES = 4 << 10;
+
+    private static final int PARTITION_BYTES = 256;
+    private static final int ACKNOWLEDGEMENT_BYTES = 256;
+
     private final GatewayContext context;
     private final ShareRouter router;
     private final Authorizer authorizer;
     private final AtomicInteger calls = new AtomicInteger();
+    private final MemoryPool receives;
+
+    /** Separate, so that waiting requests cannot block acknowledgements. */
+    private final MemoryPool acknowledgements;
+
+    /** By broker id: until when a leader that did not respond in time is asked last. */
+    private final Map<Integer, Long> slowUntilNanos = new ConcurrentHashMap<>();
 
     public QueueApi(GatewayContext context, ShareRouter router, Authorizer authorizer) {
         this.context = context;
         this.router = router;
         this.authorizer = authorizer;
+        this.receives = new MemoryPool(context.budget().limitBytes() / 4, context.budget()::addPooled);
+        this.acknowledgements = new MemoryPool(context.budget().limitBytes() / 16, context.budget()::addPooled);
     }
 
     /** Cancel the result to stop waiting; records that arrive afterwards are returned to the queue. */
     public CompletableFuture<ReceiveResponse> receive(ReceiveRequest request, CallContext caller) {
         check(request, caller);
-        return new PendingReceive(context, router, request, caller, () -> checkGroup(request.getGroup(), caller))
+        long bytes = (long) CALL_BYTES + request.getSerializedSize();
+        for (String name : request.getTopicsList()) {
+            int partitions = context.image()
+                    .get()
+                    .topics()
+                    .named(name)
+                    .map(topic -> topic.partitions().size())
+                    .orElse(1);
+            bytes += (long) PARTITION_BYTES * partitions;
+        }
+        return charged(receives, bytes, "Receive requests may use 1/4", () -> receiveForStream(request, caller));
+    }
+
+    /** As {@link #receive}, for a stream, which has {@link #check checked} the request and reserved its memory. */
+    public CompletableFuture<ReceiveResponse> receiveForStream(ReceiveRequest request, CallContext caller) {
+        return new PendingReceive(
+                        context, router, slowUntilNanos, request, caller, () -> checkGroup(request.getGroup(), caller))
                 .start(calls.getAndIncrement());
     }
 
@@ -69,6 +106,18 @@ public final class QueueApi {
     }
 
     public CompletableFuture<AcknowledgeResponse> acknowledge(AcknowledgeRequest request, CallContext caller) {
+        long bytes = CALL_BYTES
+                + request.getSerializedSize()
+                + (long) ACKNOWLEDGEMENT_BYTES * request.getAcknowledgementsCount();
+        return charged(
+                acknowledgements,
+                bytes,
+                "Acknowledge requests may use 1/16",
+                () -> acknowledgeForStream(request, caller));
+    }
+
+    /** As {@link #acknowledge}, for a stream, which accounts for the memory. */
+    public CompletableFuture<AcknowledgeResponse> acknowledgeForStream(AcknowledgeRequest request, CallContext caller) {
         return acknowledge(request, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, caller);
     }
 
@@ -111,6 +160,28 @@ public final class QueueApi {
                             return batch;
                         })));
         return CompletableFutures.allAsList(sent).thenApply(all -> response(results));
+    }
+
+    /** Holds memory until the call ends; throws OVERLOADED if the pool has too little. */
+    private <T> CompletableFuture<T> charged(
+            MemoryPool pool, long bytes, String limit, Supplier<CompletableFuture<T>> call) {
+        MemoryPool.Lease lease = pool.acquire(bytes, () -> {});
+        try {
+            if (!lease.isGranted()) {
+                throw FlotillaError.notApplied(
+                                ErrorCode.OVERLOADED,
+                                "the request needs " + bytes + " bytes, and " + limit + " of network.memory.max.bytes="
+                                        + context.budget().limitBytes() + "; retry later or on another broker")
+                        .withRetryAfterMs(1_000)
+                        .exception();
+            }
+            CompletableFuture<T> result = call.get();
+            var unused = result.whenComplete((response, failure) -> lease.release());
+            return result;
+        } catch (RuntimeException e) {
+            lease.release();
+            throw e;
+        }
     }
 
     /** Earlier than the caller's deadline, so that one slow partition does not fail the whole call. */

@@ -3,6 +3,7 @@ package io.flotilla.broker.api.share;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.queue.SharePartitionManager;
 import io.flotilla.broker.share.LockAck;
 import io.flotilla.broker.share.LockAction;
@@ -24,10 +25,18 @@ import java.util.function.BiFunction;
 
 /** Handles the share requests of brokers, as a coordinator or as a partition leader. Thread-safe; never blocks. */
 public record PeerShareHandler(
-        GroupCoordinatorService coordinator, SharePartitionManager partitions, Executor readers) {
+        GroupCoordinatorService coordinator,
+        SharePartitionManager partitions,
+        Executor readers,
+        MemoryPool readMemory) {
 
     /** Fails with a FlotillaException. Completing the result cancels a request for records, and undoes its locks. */
     public CompletableFuture<ShareResponse> handle(ShareRequest request) {
+        return handle(request, CompletableFuture.completedFuture(true));
+    }
+
+    /** @param sent completes when the transport no longer holds the response, whose records count until then */
+    public CompletableFuture<ShareResponse> handle(ShareRequest request, CompletableFuture<?> sent) {
         String group = request.getGroup();
         ShareResponse.Builder response = ShareResponse.newBuilder();
         return switch (request.getKindCase()) {
@@ -37,7 +46,7 @@ public record PeerShareHandler(
             case WRITE ->
                 submit(group, (groups, now) -> groups.write(group, request.getWrite()))
                         .thenApply(written -> response.setWritten(written).build());
-            case ACQUIRE -> new RecordDelivery(partitions, readers, group, request.getAcquire()).start();
+            case ACQUIRE -> new RecordDelivery(this, group, request.getAcquire(), sent).start();
             case ACKNOWLEDGE ->
                 acknowledge(group, request.getAcknowledge())
                         .thenApply(results -> response.setAcknowledged(results).build());

@@ -1,6 +1,7 @@
 package io.flotilla.broker.api.share;
 
 import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.queue.AcquireResult;
 import io.flotilla.broker.queue.ShareLogReader;
 import io.flotilla.broker.queue.SharePartitionManager;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /**
  * One AcquireRecords request at a leader: locks records, reads them, and returns the locks of those that it cannot
@@ -31,15 +33,23 @@ final class RecordDelivery {
 
     private static final int BYTES_MAX = 1 << 20;
 
+    /** The heap that a record takes in a response, besides its bytes. */
+    private static final int RECORD_OVERHEAD_BYTES = 512;
+
     private final SharePartitionManager partitions;
     private final Executor readers;
+    private final MemoryPool memory;
     private final String group;
     private final AcquireRecords request;
+    private final CompletableFuture<?> sent;
     private final CompletableFuture<ShareResponse> response = new CompletableFuture<>();
 
-    RecordDelivery(SharePartitionManager partitions, Executor readers, String group, AcquireRecords request) {
-        this.partitions = partitions;
-        this.readers = readers;
+    /** @param sent completes when the transport no longer holds the response */
+    RecordDelivery(PeerShareHandler handler, String group, AcquireRecords request, CompletableFuture<?> sent) {
+        this.partitions = handler.partitions();
+        this.readers = handler.readers();
+        this.memory = handler.readMemory();
+        this.sent = sent;
         this.group = group;
         this.request = request;
     }
@@ -53,20 +63,23 @@ final class RecordDelivery {
                 new AcquireParams(
                         null,
                         request.getMaxRecords(),
-                        Math.min(BYTES_MAX, request.getMaxRecordBytes()),
+                        Math.min(
+                                request.getMaxBytes() == 0 ? BYTES_MAX : Math.min(BYTES_MAX, request.getMaxBytes()),
+                                request.getMaxRecordBytes()),
                         request.getLockMs(),
                         false),
                 request.getWaitMs());
         var unused = response.whenComplete((done, failure) -> acquired.cancel(false));
         var unusedRead = acquired.thenAccept(result -> {
             if (result.locked() != null) {
-                read(result.locked());
+                reserveAndRead(result.locked());
             } else {
                 AcquiredRecords.Builder none = AcquiredRecords.newBuilder().setFound(result.found());
                 result.errors().values().stream()
                         .findFirst()
                         .map(Errors::toMessage)
                         .ifPresent(none::setError);
+                result.errors().keySet().forEach(id -> none.addFailed(ShareGroups.message(id)));
                 respond(none);
             }
         });
@@ -77,12 +90,35 @@ final class RecordDelivery {
         return response.complete(ShareResponse.newBuilder().setAcquired(records).build());
     }
 
+    /** Waits for the memory of the records and of their serialized copy, and holds it until the response is sent. */
+    private void reserveAndRead(AcquireResult.Locked locked) {
+        long bytes = locked.acquisition().records().stream()
+                .mapToLong(record -> 2L * record.sizeBytes() + RECORD_OVERHEAD_BYTES)
+                .sum();
+        var done = new CompletableFuture<Boolean>();
+        MemoryPool.Lease lease = memory.acquire(bytes, () -> {
+            try {
+                readers.execute(() -> {
+                    try {
+                        read(locked);
+                    } finally {
+                        done.complete(true);
+                    }
+                });
+            } catch (RejectedExecutionException shuttingDown) {
+                // The call ends with the broker, and the locks expire.
+            }
+        });
+        var unused = done.runAfterBoth(sent, lease::release);
+    }
+
+    /** Blocks. */
     private void read(AcquireResult.Locked locked) {
         List<Acquisition.Delivery> deliveries = locked.acquisition().records();
         List<Long> offsets =
                 deliveries.stream().map(Acquisition.Delivery::offset).toList();
         var unused = ShareLogReader.async(
-                        readers,
+                        Runnable::run,
                         () -> locked.reader()
                                 .read(
                                         offsets,

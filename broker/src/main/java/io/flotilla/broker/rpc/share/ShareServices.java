@@ -4,8 +4,13 @@ import io.flotilla.broker.api.share.PeerShareHandler;
 import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Serves the share requests of other brokers over gRPC. */
@@ -21,10 +26,25 @@ public final class ShareServices {
     public static ServerServiceDefinition forPeers(
             PeerShareHandler handler, Consumer<String> checkCluster, Clock clock) {
         return new ServiceBuilder(ShareServiceGrpc.getServiceDescriptor(), BrokerRegistration.INTERNAL_LISTENER, clock)
-                .cancellable(ShareServiceGrpc.getShareMethod(), (request, caller) -> {
-                    checkCluster.accept(request.getClusterId());
-                    return handler.handle(request);
-                })
+                .add(
+                        ShareServiceGrpc.getShareMethod(),
+                        caller -> ServerCalls.asyncUnaryCall((request, observer) ->
+                                ServiceBuilder.respond(observer, () -> {
+                                    checkCluster.accept(request.getClusterId());
+                                    return handle(handler, request, (ServerCallStreamObserver<ShareResponse>) observer);
+                                })))
                 .build();
+    }
+
+    private static CompletableFuture<ShareResponse> handle(
+            PeerShareHandler handler, ShareRequest request, ServerCallStreamObserver<ShareResponse> call) {
+        var sent = new CompletableFuture<Boolean>();
+        CompletableFuture<ShareResponse> response = handler.handle(request, sent);
+        call.setOnCloseHandler(() -> sent.complete(true));
+        call.setOnCancelHandler(() -> {
+            response.cancel(false);
+            sent.complete(false);
+        });
+        return response;
     }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.broker.network;
 
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
@@ -6,10 +6,10 @@ import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
- * Memory that streams lease before they allocate it. A lease larger than the pool is granted when the pool is empty.
- * Thread-safe; callbacks run under its lock and must only schedule work.
+ * Memory that streams and requests lease before they allocate it. A lease larger than the pool is granted when the pool
+ * is empty. Thread-safe; callbacks run under its lock and must only schedule work.
  */
-final class MemoryPool {
+public final class MemoryPool {
     private final long capacityBytes;
     private final LongConsumer onUsageChanged;
     private final ArrayDeque<Lease> waiting = new ArrayDeque<>();
@@ -23,13 +23,13 @@ final class MemoryPool {
     private boolean newestNext;
 
     /** @param onUsageChanged receives each change in leased bytes */
-    MemoryPool(long capacityBytes, LongConsumer onUsageChanged) {
+    public MemoryPool(long capacityBytes, LongConsumer onUsageChanged) {
         this.capacityBytes = capacityBytes;
         this.onUsageChanged = onUsageChanged;
     }
 
     /** @param onGranted runs when the lease is granted, possibly within this call */
-    synchronized Lease acquire(long bytes, Runnable onGranted) {
+    public synchronized Lease acquire(long bytes, Runnable onGranted) {
         Lease lease = new Lease(bytes, onGranted);
         waiting.add(lease);
         grantWaiting();
@@ -41,25 +41,25 @@ final class MemoryPool {
     }
 
     /** An empty lease, to be grown with {@link Lease#tryResize}. */
-    Lease emptyLease() {
+    public Lease emptyLease() {
         Lease lease = new Lease(0, () -> {});
         lease.granted = true;
         return lease;
     }
 
-    synchronized boolean isContended() {
+    public synchronized boolean isContended() {
         return !waiting.isEmpty();
     }
 
     /** Returns whether a lease is waiting. If none is, runs the listener once when that changes. */
-    synchronized boolean watchContention(Runnable listener) {
+    public synchronized boolean watchContention(Runnable listener) {
         if (!isContended()) {
             contentionListeners.add(listener);
         }
         return isContended();
     }
 
-    synchronized void unwatchContention(Runnable listener) {
+    public synchronized void unwatchContention(Runnable listener) {
         contentionListeners.remove(listener);
     }
 
@@ -82,8 +82,8 @@ final class MemoryPool {
         onUsageChanged.accept(delta);
     }
 
-    /** Memory reserved by one stream, which must release it even if it was never granted. */
-    final class Lease {
+    /** Memory reserved by one stream or request, which must release it even if it was never granted. */
+    public final class Lease {
         private final Runnable onGranted;
         private long bytes;
         private volatile boolean granted;
@@ -93,16 +93,16 @@ final class MemoryPool {
             this.onGranted = onGranted;
         }
 
-        boolean isGranted() {
+        public boolean isGranted() {
             return granted;
         }
 
-        long bytes() {
+        public long bytes() {
             return bytes;
         }
 
         /** Resizes a granted lease unless the pool has no room. Shrinking always succeeds. */
-        boolean tryResize(long newBytes) {
+        public boolean tryResize(long newBytes) {
             synchronized (MemoryPool.this) {
                 if (newBytes > bytes && usedBytes + newBytes - bytes > capacityBytes) {
                     return false;
@@ -115,7 +115,7 @@ final class MemoryPool {
         }
 
         /** Idempotent. */
-        void release() {
+        public void release() {
             synchronized (MemoryPool.this) {
                 if (granted) {
                     tryResize(0);

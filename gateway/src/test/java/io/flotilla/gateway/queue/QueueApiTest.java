@@ -1,0 +1,314 @@
+package io.flotilla.gateway.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.broker.api.share.ShareRouter;
+import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.share.Receipt;
+import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.cluster.ManualLoop;
+import io.flotilla.gateway.cluster.TopicResolver;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionPlan;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.v1.AcknowledgeRequest;
+import io.flotilla.proto.v1.AcknowledgeResponse;
+import io.flotilla.proto.v1.Acknowledgement;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.ReceiveResponse;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Receive and Acknowledge against scripted leaders. Broker N leads partition N of the topic, for N from 0 to 2. */
+class QueueApiTest {
+    private static final TopicId TOPIC_ID = new TopicId(new UUID(1, 2));
+    private static final CallContext CALLER = CallContext.internal("test");
+
+    private final ManualLoop loop = new ManualLoop();
+    private final MemoryBudget budget = new MemoryBudget(64 << 20, 10_000, loop);
+    private final List<Leader> leaders = List.of(new Leader(0), new Leader(1), new Leader(2));
+    private final QueueApi api = api();
+
+    private final class Leader {
+        final int id;
+        final Map<CompletableFuture<ShareResponse>, ShareRequest> held = new LinkedHashMap<>();
+        int records;
+        int requests;
+        int undone;
+        boolean frozen;
+        boolean offline;
+
+        Leader(int id) {
+            this.id = id;
+        }
+
+        CompletableFuture<ShareResponse> call(ShareRequest request, long timeoutMs) {
+            requests++;
+            var response = new CompletableFuture<ShareResponse>();
+            if (offline) {
+                response.completeExceptionally(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "offline")
+                        .exception());
+            } else if (frozen) {
+                held.put(response, request);
+                loop.after(
+                        timeoutMs * 1_000_000,
+                        () -> response.completeExceptionally(
+                                FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "frozen")
+                                        .exception()));
+            } else if (records == 0 && request.getAcquire().getWaitMs() > 0) {
+                held.put(response, request);
+                loop.after(request.getAcquire().getWaitMs() * 1_000_000L, () -> response.complete(respond(request)));
+            } else {
+                response.complete(respond(request));
+            }
+            return response;
+        }
+
+        void thawWith(int available) {
+            frozen = false;
+            records = available;
+            held.forEach((response, request) -> response.complete(respond(request)));
+            held.clear();
+        }
+
+        ShareResponse respond(ShareRequest request) {
+            ShareResponse.Builder response = ShareResponse.newBuilder();
+            if (request.hasAcknowledge()) {
+                for (var ack : request.getAcknowledge().getAcknowledgementsList()) {
+                    undone += ack.getTypeValue() == 0 ? 1 : 0;
+                    response.getAcknowledgedBuilder().addResultsBuilder();
+                }
+            } else if (response.getAcquiredBuilder().setFound(records > 0).getFound()
+                    && request.getAcquire().getMaxRecords() > 0) {
+                records--;
+                response.getAcquiredBuilder()
+                        .addRecordsBuilder()
+                        .setReceipt(receipt(id))
+                        .getRecordBuilder()
+                        .setPartition(id);
+            }
+            return response.build();
+        }
+    }
+
+    @Test
+    void frozenLeaderDelaysOneReceiveBrieflyAndLaterOnesNotAtAll() {
+        leaders.get(0).frozen = true;
+        leaders.get(1).records = 100;
+
+        var first = receive(0);
+        loop.pass(500);
+        assertThat(partitionOf(first)).isEqualTo(1);
+
+        for (int i = 0; i < 6; i++) {
+            assertThat(partitionOf(receive(0))).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void recordsThatASlowLeaderLocksTooLateAreReturned() {
+        leaders.get(0).frozen = true;
+        leaders.get(1).records = 1;
+        var received = receive(0);
+        loop.pass(500);
+
+        leaders.get(0).thawWith(1);
+        loop.pass(0);
+
+        assertThat(partitionOf(received)).isEqualTo(1);
+        assertThat(leaders.get(0).undone).isEqualTo(1);
+    }
+
+    @Test
+    void receiveWithoutAWaitStillGetsTheRecordOfTheOnlyLeaderThatHasOneIfThatIsSlow() {
+        leaders.get(0).frozen = true;
+        var received = receive(0);
+        loop.pass(3_000);
+
+        leaders.get(0).thawWith(1);
+        loop.pass(0);
+
+        assertThat(partitionOf(received)).isZero();
+    }
+
+    @Test
+    void waitingReceiveWakesAtOnceWhileAnotherLeaderIsFrozen() {
+        leaders.get(0).frozen = true;
+        var received = receive(20_000);
+        loop.pass(2_000);
+
+        leaders.get(2).thawWith(1);
+        loop.pass(0);
+
+        assertThat(partitionOf(received)).isEqualTo(2);
+    }
+
+    @Test
+    void waitEndsOnTimeWhileALeaderIsFrozen() {
+        leaders.get(0).frozen = true;
+        var received = receive(12_000);
+
+        loop.pass(12_001);
+
+        assertThat(received).isCompletedWithValue(ReceiveResponse.getDefaultInstance());
+    }
+
+    @Test
+    void offlinePartitionIsRetriedWithBackoffWhileTheOthersAreAwaited() {
+        leaders.get(0).offline = true;
+        var received = receive(20_000);
+        loop.pass(10_010);
+        assertThat(leaders.get(0).requests).isBetween(10, 20);
+
+        leaders.get(1).thawWith(1);
+        loop.pass(0);
+
+        assertThat(partitionOf(received)).isEqualTo(1);
+    }
+
+    @Test
+    void offlinePartitionHoldsAReceiveWithoutAWaitForASecond() {
+        leaders.get(0).offline = true;
+        var received = receive(0);
+
+        loop.pass(1_000);
+
+        assertThat(received).isCompletedWithValue(ReceiveResponse.getDefaultInstance());
+    }
+
+    @Test
+    void receiveFailsAfterTenSecondsIfAllPartitionsAreOffline() {
+        leaders.forEach(leader -> leader.offline = true);
+        var received = receive(0);
+        loop.pass(9_999);
+        assertThat(received).isNotDone();
+
+        loop.pass(1);
+
+        assertThatThrownBy(() -> received.getNow(null)).hasMessageContaining("offline");
+    }
+
+    @Test
+    void waitingReceivesAreOverloadedBeyondTheirShareOfTheBudgetWhileAcknowledgementsPass() {
+        List<CompletableFuture<ReceiveResponse>> waiting = new ArrayList<>();
+
+        assertThatThrownBy(() -> IntStream.range(0, 10_000).forEach(i -> waiting.add(receive(20_000))))
+                .isInstanceOfSatisfying(
+                        FlotillaException.class,
+                        e -> assertThat(e.error().code()).isEqualTo(ErrorCode.OVERLOADED))
+                .hasMessageContaining("network.memory.max.bytes");
+
+        assertThat(budget.usedBytes()).isBetween(budget.limitBytes() / 5, budget.limitBytes() / 4);
+        assertThat(acknowledge(10_000)).isCompleted();
+        waiting.get(0).cancel(false);
+        assertThat(receive(20_000)).isNotDone();
+        loop.pass(20_001);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void acknowledgementsForAFrozenLeaderAreOverloadedBeyondTheirShareOfTheBudget() {
+        leaders.get(0).frozen = true;
+
+        assertThatThrownBy(() -> IntStream.range(0, 100)
+                        .mapToObj(i -> acknowledge(1_000))
+                        .forEach(sent -> assertThat(sent).isNotDone()))
+                .isInstanceOfSatisfying(
+                        FlotillaException.class,
+                        e -> assertThat(e.error().code()).isEqualTo(ErrorCode.OVERLOADED));
+
+        assertThat(budget.usedBytes()).isBetween(1L, budget.limitBytes() / 16);
+        leaders.get(0).thawWith(0);
+        loop.pass(0);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    private CompletableFuture<ReceiveResponse> receive(int waitMs) {
+        var response = api.receive(
+                ReceiveRequest.newBuilder()
+                        .setGroup("workers")
+                        .addTopics("jobs")
+                        .setWaitMs(waitMs)
+                        .build(),
+                CALLER);
+        loop.pass(0);
+        return response;
+    }
+
+    private CompletableFuture<AcknowledgeResponse> acknowledge(int count) {
+        var acks = Collections.nCopies(
+                count, Acknowledgement.newBuilder().setReceipt(receipt(0)).build());
+        var response = api.acknowledge(
+                AcknowledgeRequest.newBuilder()
+                        .setGroup("workers")
+                        .addAllAcknowledgements(acks)
+                        .build(),
+                CALLER);
+        loop.pass(0);
+        return response;
+    }
+
+    private static int partitionOf(CompletableFuture<ReceiveResponse> received) {
+        assertThat(received).isCompleted();
+        return received.join().getRecords(0).getRecord().getPartition();
+    }
+
+    private static String receipt(int partition) {
+        return new Receipt(new PartitionId(TOPIC_ID, partition), 0, 1, Receipt.hash("workers")).encode();
+    }
+
+    @SuppressWarnings("NullAway") // a gateway's queue requests use neither its transports nor the coordinator
+    private QueueApi api() {
+        TopicImage topic = TopicImage.empty("jobs", TOPIC_ID);
+        for (int id = 0; id < 3; id++) {
+            topic = topic.withPartition(
+                    id, new PartitionState(List.of(), List.of(), List.of(), id, 0, 0, -1, PartitionPlan.NONE));
+        }
+        MetadataImage image = MetadataImage.EMPTY
+                .withTopics(MetadataImage.EMPTY.topics().with(topic))
+                .withFeatureLevel(FeatureRange.SHARE_GROUPS);
+        var topics = new TopicResolver(
+                () -> image,
+                CompletableFuture::new,
+                (revision, caller) -> new CompletableFuture<>(),
+                Authorizer.DISABLED);
+        return new QueueApi(
+                new GatewayContext(
+                        new Endpoint("localhost", 1),
+                        () -> image,
+                        () -> false,
+                        topics,
+                        CompletableFuture::new,
+                        null,
+                        List.of(loop),
+                        budget,
+                        loop,
+                        () -> new UUID(0, 0)),
+                new ShareRouter(
+                        null,
+                        null,
+                        (broker, request, timeoutMs) -> leaders.get(broker).call(request.build(), timeoutMs),
+                        () -> image),
+                Authorizer.DISABLED);
+    }
+}
