@@ -23,7 +23,7 @@ final class PollingWorker extends StubWorker {
         receive(
                 isHealed() ? 100 : 1 + random.nextInt(60),
                 1_000 + random.nextInt(6_000),
-                deliveries -> within(isHealed() ? 200 : 1_500, () -> send(acks(deliveries), errors -> receive())));
+                deliveries -> work(1_500, () -> send(acks(deliveries), errors -> receive())));
     }
 
     private List<Ack> acks(List<Delivery> deliveries) {

@@ -62,7 +62,7 @@ final class SessionWorker extends WorkerProcess {
                 .toList();
         checker.count("share fetches");
         checker.afterResponse();
-        within(1_500, () -> {
+        work(1_500, () -> {
             if (!isHealed() && random.nextInt(12) == 0) {
                 close(partition, deliveries);
             } else {

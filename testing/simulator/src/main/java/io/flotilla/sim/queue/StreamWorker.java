@@ -64,7 +64,7 @@ final class StreamWorker extends StubWorker {
             }
             if (!deliveries.isEmpty()) {
                 checker.count("stream responses");
-                within(random.nextInt(10) == 0 ? 6_000 : 2_000, () -> acknowledge(deliveries));
+                work(random.nextInt(10) == 0 ? 6_000 : 2_000, () -> acknowledge(deliveries));
             }
         }
 

@@ -4,6 +4,7 @@ import io.flotilla.broker.share.Receipt;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResult;
@@ -41,7 +42,7 @@ abstract class StubWorker extends WorkerProcess {
                 .setLockMs(lockMs)
                 .build();
         var sent = new Delivery.Request(nowMs(), lockMs, false);
-        calls.rpc(Optional.empty(), StreamServiceGrpc.getReceiveMethod(), request)
+        calls.rpc(broker(), StreamServiceGrpc.getReceiveMethod(), request)
                 .send(response -> onRecords.accept(onReceived(response.getRecordsList(), sent)), error -> {
                     onError(error);
                     within(400, () -> onRecords.accept(List.of()));
@@ -54,6 +55,11 @@ abstract class StubWorker extends WorkerProcess {
                 context.names().stream().map(PartitionName::topic).distinct().toList());
         Collections.shuffle(topics, random);
         return topics;
+    }
+
+    /** Any broker at first; then the coordinator, because a node that is not healed would time out many requests. */
+    private Optional<PartitionId> broker() {
+        return isHealed() ? checker.logs.statePartition(group) : Optional.empty();
     }
 
     final List<Delivery> onReceived(List<ReceivedRecord> records, Delivery.Request request) {
@@ -92,7 +98,7 @@ abstract class StubWorker extends WorkerProcess {
             return;
         }
         var request = AcknowledgeRequest.newBuilder().setGroup(group.name()).addAllAcknowledgements(messages(acks));
-        calls.rpc(Optional.empty(), StreamServiceGrpc.getAcknowledgeMethod(), request.build())
+        calls.rpc(broker(), StreamServiceGrpc.getAcknowledgeMethod(), request.build())
                 .send(response -> onDone.accept(onResults(acks, response.getResultsList())), error -> {
                     onError(error);
                     within(400, tries > 1 ? () -> send(acks, tries - 1, onDone) : () -> onDone.accept(List.of(error)));

@@ -76,6 +76,11 @@ abstract class WorkerProcess {
         process.at(random.nextLong(maxMs * World.MS), task);
     }
 
+    /** Spends time on records; little once the faults are healed, since last attempts arrive one at a time. */
+    final void work(int maxMs, Runnable then) {
+        within(isHealed() ? 100 : maxMs, then);
+    }
+
     final void say(String what, Object... values) {
         context.world().trace().say(name, what, values);
     }

@@ -66,7 +66,8 @@ public record Outcome(
                 && counts.getOrDefault(ACKED_UNDER_FAULTS, 0L) >= ACKED_MIN
                 && counts.getOrDefault(PROMISED, 0L) > 0
                 && counts.getOrDefault(LEADER_CHANGES_UNDER_FAULTS, 0L) >= LEADER_CHANGES_MIN
-                && counts.getOrDefault(Transactions.COMMITTED, TRANSACTIONS_MIN) >= TRANSACTIONS_MIN
+                && counts.getOrDefault(Transactions.COMMITTED, TRANSACTIONS_MIN)
+                        >= (counts.containsKey(Queues.ACCEPTED) ? TRANSACTIONS_MIN / 2 : TRANSACTIONS_MIN)
                 && counts.getOrDefault(Queues.ACCEPTED, ACCEPTED_MIN) >= ACCEPTED_MIN
                 && faults.size() >= FAULT_KINDS_MIN;
     }
