@@ -59,6 +59,12 @@ final class ShareConsumerScript extends KafkaScript {
         try (var connection = new KafkaSocket(bootstrap)) {
             socket = connection;
             prepare();
+            transcript.add("share.version: "
+                    + admin.describeFeatures()
+                            .featureMetadata()
+                            .get()
+                            .finalizedFeatures()
+                            .get("share.version"));
             invalidHeartbeats();
             join();
             sessions();
