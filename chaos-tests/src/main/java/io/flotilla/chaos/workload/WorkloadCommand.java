@@ -88,11 +88,6 @@ public final class WorkloadCommand implements Callable<Integer> {
     @Option(names = "--readers", defaultValue = "2", description = "default: ${DEFAULT-VALUE}")
     private int readers;
 
-    @Option(
-            names = "--jobs",
-            description = "with a queue workload, stop only after this many records; default: ${DEFAULT-VALUE}")
-    private int jobs = Job.COUNT;
-
     @Option(names = "--acks", defaultValue = "all", description = "all, or 1 (may lose); default: ${DEFAULT-VALUE}")
     private String acks = "all";
 
@@ -133,7 +128,7 @@ public final class WorkloadCommand implements Callable<Integer> {
             Load load = new Load(bootstrapServer, topic, partitions, writer, transactional);
             for (Workload workload : selected) {
                 if (workload.isQueue()) {
-                    load.requireJobs(jobs);
+                    load.requireJobs(Job.COUNT);
                     queues.put(workload, JobQueue.create(load, workload, clock));
                 }
             }
@@ -273,7 +268,7 @@ public final class WorkloadCommand implements Callable<Integer> {
     private void awaitEnd(Load load) throws InterruptedException {
         boolean underWay = false;
         long reportedNanos = clock.nanos();
-        while ((!Files.exists(until) || load.needsJobs()) && !load.isEnding()) {
+        while (!Files.exists(until) && !load.isEnding()) {
             TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
             if (!underWay && load.acked() > 0) {
                 underWay = true;

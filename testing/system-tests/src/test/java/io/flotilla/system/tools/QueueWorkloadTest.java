@@ -56,7 +56,6 @@ class QueueWorkloadTest {
                         "--topic=jobs",
                         "--partitions=3",
                         "--workloads=producer,queue,ordered_queue,queue_consumer",
-                        "--jobs=2000",
                         "--history=" + history,
                         "--until=" + stop));
         try (HistoryTail tail = new HistoryTail(history)) {
