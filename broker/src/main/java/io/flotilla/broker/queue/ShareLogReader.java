@@ -42,6 +42,9 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     private static final int SLICE_BYTES_MAX = 1 << 20;
 
+    /** Smaller, because a scan of tiny records reaches its limit early and reads the rest again. */
+    private static final int SCAN_BYTES = 256 << 10;
+
     /** A record with more headers would take too much heap once they are objects. */
     private static final int HEADERS_MAX = 10_000;
 
@@ -114,7 +117,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         List<ScannedRecord> records = new ArrayList<>();
         long end = from;
         int leaderEpoch = 0;
-        for (Batch next : batches(from, SLICE_BYTES_MAX)) {
+        for (Batch next : batches(from, SCAN_BYTES)) {
             BatchView batch = next.view();
             leaderEpoch = batch.leaderEpoch();
             if (next.visible()) {

@@ -5,6 +5,7 @@ import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.context.CommittedLogPublisher;
 import io.flotilla.broker.partition.request.CommittedLog;
+import io.flotilla.broker.share.AcquireParams;
 import io.flotilla.broker.share.Acquisition;
 import io.flotilla.broker.share.LockAck;
 import io.flotilla.broker.share.LockAction;
@@ -16,7 +17,9 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -58,6 +61,11 @@ final class SharePartitionLeader {
 
     private final Set<AcquireRequest> expired = new LinkedHashSet<>();
     private final List<Update> updates = new ArrayList<>();
+
+    /**
+     * When each ordered acquisition that waits for its commit was made, oldest first. No lock expires past the first.
+     */
+    private final Deque<EventTime> uncommitted = new ArrayDeque<>();
 
     private ShareGroupConfig config = ShareGroupConfig.DEFAULT;
     private long configRevision = -1;
@@ -175,22 +183,14 @@ final class SharePartitionLeader {
                 .isPresent();
     }
 
-    /**
-     * Only a request for records creates a share partition. As in Kafka, a Kafka consumer's starts at the end by
-     * default.
-     */
+    /** Only a request for records creates a share partition. */
     private void load(ShareLogReader reader) {
         if (loading) {
             return;
         }
         loading = true;
-        String reset = waiting.stream()
-                .findFirst()
-                .map(first -> !config.offsetReset().isEmpty()
-                        ? config.offsetReset()
-                        : first.params.member() == null ? "earliest" : "latest")
-                .orElse(null);
-        context.then(ShareStateLoader.load(context, reader, reset), this::onLoaded, error -> {
+        AcquireParams first = waiting.isEmpty() ? null : waiting.iterator().next().params;
+        context.then(ShareStateLoader.load(context, reader, config, first), this::onLoaded, error -> {
             if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
                 failUpdates(error);
                 loading = false;
@@ -220,7 +220,7 @@ final class SharePartitionLeader {
     private void run(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
         state.configure(config);
-        state.tick(now);
+        state.tick(uncommitted.isEmpty() ? now : uncommitted.element());
         for (Update update : takeUpdates()) {
             loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure());
         }
@@ -250,7 +250,8 @@ final class SharePartitionLeader {
         if (idle || state.isExhausted()) {
             unload(ShareErrors.unloaded("it has to be loaded again"));
         } else {
-            long waitNanos = TimeUnit.MILLISECONDS.toNanos(state.nextDeadlineMs() - now.wallMs());
+            long waitNanos = TimeUnit.MILLISECONDS.toNanos(
+                    state.nextDeadlineMs() - (uncommitted.isEmpty() ? now : uncommitted.element()).wallMs());
             schedule(
                     now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, woken > 0 ? WOKEN_NANOS : TICK_NANOS)));
         }
@@ -266,7 +267,7 @@ final class SharePartitionLeader {
                 int share = Math.min(request.params.recordsMax(), Math.max(1, available / (waiting.size() + woken)));
                 Acquisition acquisition = state.acquire(request.params, share, reader.readableEnd(), now);
                 if (!acquisition.records().isEmpty()) {
-                    deliver(loaded, request, new AcquireResult.Locked(context.topic, id(), acquisition, reader));
+                    deliver(loaded, request, new AcquireResult.Locked(context.topic, id(), acquisition, reader), now);
                 }
             } else if (available > woken) {
                 woken++;
@@ -278,7 +279,7 @@ final class SharePartitionLeader {
     }
 
     /** An ordered record waits until its lock is durable, and with it the end of its predecessor. */
-    private void deliver(Running loaded, AcquireRequest request, AcquireResult.Locked locked) {
+    private void deliver(Running loaded, AcquireRequest request, AcquireResult.Locked locked, EventTime now) {
         request.claim();
         Runnable respond = () -> {
             if (!request.complete(locked, true)) {
@@ -295,7 +296,13 @@ final class SharePartitionLeader {
             }
         };
         if (locked.acquisition().ordered()) {
-            loaded.writer().afterCommit(respond, error -> {
+            uncommitted.add(now);
+            Runnable onCommitted = () -> {
+                uncommitted.remove();
+                loaded.state().restartLocks(locked.acquisition(), request.params, context.now());
+                respond.run();
+            };
+            loaded.writer().afterCommit(onCommitted, error -> {
                 request.onFailure(id(), error);
                 request.complete(null, false);
             });

@@ -3,8 +3,10 @@ package io.flotilla.broker.queue;
 import io.flotilla.broker.isr.EpochEnd;
 import io.flotilla.broker.partition.request.EpochEndParams;
 import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.share.AcquireParams;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.ShareProgress;
@@ -20,15 +22,21 @@ final class ShareStateLoader {
     /** @param logEnd the records that the last leader scanned from this offset on are not in the log */
     record Loaded(LoadedShareState state, long logEnd) {}
 
-    /** @param offsetReset where to start if there is no state; null to fail then */
-    static CompletableFuture<Loaded> load(ShareContext context, ShareLogReader reader, @Nullable String offsetReset) {
+    /** @param first the request that creates the state if there is none; null to fail then */
+    static CompletableFuture<Loaded> load(
+            ShareContext context, ShareLogReader reader, ShareGroupConfig config, @Nullable AcquireParams first) {
         var request = LoadShareState.newBuilder()
                 .setPartition(ShareGroups.message(context.id))
                 .setLeaderEpoch(context.leaderEpoch);
+        if (first != null
+                && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default
+            request.setEarliestOffset(reader.log().view().logStart()).setFromEarliest(first.member() == null);
+        }
+        String offsetReset = config.offsetReset().isEmpty() ? "latest" : config.offsetReset();
         long nowMs = context.ports.clock().wallMs();
         return ShareLogReader.async(
                         context.ports.readers(),
-                        () -> offsetReset == null
+                        () -> first == null
                                 ? request
                                 : request.setInitialOffset(reader.initialOffset(offsetReset, nowMs)))
                 .thenCompose(load ->

@@ -162,7 +162,10 @@ public final class ShareGroups {
             if (error.isPresent()) {
                 return reject(error.get());
             }
-            head = newHead(group, id, wasAddedLater(group, id) ? 0 : request.getInitialOffset());
+            boolean fromEarliest =
+                    request.hasEarliestOffset() && (request.getFromEarliest() || startsAtEarliest(group));
+            long offset = fromEarliest ? request.getEarliestOffset() : request.getInitialOffset();
+            head = newHead(group, id, wasAddedLater(group, id) ? 0 : offset).setFromEarliest(fromEarliest);
         }
         store.writeHead(group, id, head.setLeaderEpoch(request.getLeaderEpoch()));
         return accept(LoadedShareState.newBuilder()
@@ -226,6 +229,12 @@ public final class ShareGroups {
         return partitions != null
                 && partitions.subMap(new PartitionId(id.topic(), 0), id).values().stream()
                         .anyMatch(other -> other.head != null && other.head.getTopicPartitions() <= id.partition());
+    }
+
+    private boolean startsAtEarliest(String group) {
+        var partitions = store.groups.get(group);
+        return partitions != null
+                && partitions.values().stream().anyMatch(other -> other.head != null && other.head.getFromEarliest());
     }
 
     private ShareHead.Builder newHead(String group, PartitionId id, long offset) {

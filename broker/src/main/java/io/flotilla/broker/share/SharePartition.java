@@ -13,11 +13,11 @@ import io.flotilla.proto.internal.v1.ShareState;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -48,10 +48,8 @@ public final class SharePartition {
     private final long baseEpoch;
     private final ShareProgress.Builder progress;
 
-    /**
-     * The locks that ended last without finishing their record, oldest first. Tells a stale ACCEPT from a repeated one.
-     */
-    private final Set<Lock> revoked = new LinkedHashSet<>();
+    /** The locks that ended last without an ACCEPT, oldest first. Tells a stale acknowledgement from a repeated one. */
+    private final Map<Lock, LockAction> revoked = new LinkedHashMap<>();
 
     private ShareGroupConfig config;
 
@@ -203,7 +201,7 @@ public final class SharePartition {
      */
     public Acquisition acquire(AcquireParams params, int recordsMax, long readableEnd, EventTime now) {
         long lockId = ++lastLockId;
-        long deadlineMs = now.wallMs() + (params.lockMs() == 0 ? config.lockMs() : params.lockMs());
+        long deadlineMs = now.wallMs() + lockMs(params);
         List<Acquisition.Delivery> acquired = new ArrayList<>();
         long bytes = 0;
         long batchOffset = -1;
@@ -232,6 +230,24 @@ public final class SharePartition {
             ordered |= record.isOrdered();
         }
         return new Acquisition(lockId, acquired, ordered);
+    }
+
+    private int lockMs(AcquireParams params) {
+        return params.lockMs() == 0 ? config.lockMs() : params.lockMs();
+    }
+
+    /** Gives records their whole lock duration again, if a tenth of it has passed before their delivery. */
+    public void restartLocks(Acquisition acquisition, AcquireParams params, EventTime now) {
+        long deadlineMs = now.wallMs() + lockMs(params);
+        for (Acquisition.Delivery delivery : acquisition.records()) {
+            ShareRecord record = records.byOffset.get(delivery.offset());
+            if (record != null
+                    && record.isLocked()
+                    && record.lockId == acquisition.lockId()
+                    && deadlineMs - record.deadlineMs > lockMs(params) / 10) {
+                records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs);
+            }
+        }
     }
 
     /** Whether this state epoch is about to run out of lock ids, so that the state must be loaded again. */
@@ -265,9 +281,8 @@ public final class SharePartition {
     private boolean isRepeated(LockAck ack, @Nullable ShareRecord record) {
         if (record == null) {
             return ack.offset() < nextOffset()
-                    && (ack.action() == LockAction.REJECT
-                            || (ack.action() == LockAction.ACCEPT
-                                    && !revoked.contains(new Lock(ack.offset(), ack.lockId()))));
+                    && (ack.action() == LockAction.ACCEPT || ack.action() == LockAction.REJECT)
+                    && revoked.getOrDefault(new Lock(ack.offset(), ack.lockId()), ack.action()) == ack.action();
         }
         return record.lockId == ack.lockId()
                 && (ack.action() == LockAction.RELEASE
@@ -344,11 +359,11 @@ public final class SharePartition {
                         now.wallMs() + (delayMs < 0 ? config.lockMs() : delayMs));
             case RELEASE -> retry(record, delayMs, reason, now);
             case REJECT -> {
-                unlock(record);
+                unlock(record, action);
                 fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED, reason);
             }
             case UNDO -> {
-                unlock(record);
+                unlock(record, action);
                 record.deliveries--;
                 progress.setRedelivered(progress.getRedelivered() - Math.min(1, record.deliveries));
                 records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
@@ -356,10 +371,10 @@ public final class SharePartition {
         }
     }
 
-    private void unlock(ShareRecord record) {
+    private void unlock(ShareRecord record, LockAction action) {
         record.member = null;
-        if (revoked.add(new Lock(record.offset, record.lockId)) && revoked.size() > REVOKED_MAX) {
-            revoked.remove(revoked.iterator().next());
+        if (revoked.put(new Lock(record.offset, record.lockId), action) == null && revoked.size() > REVOKED_MAX) {
+            revoked.remove(revoked.keySet().iterator().next());
         }
     }
 
@@ -370,7 +385,7 @@ public final class SharePartition {
     }
 
     private void retry(ShareRecord record, long delayMs, String reason, EventTime now) {
-        unlock(record);
+        unlock(record, LockAction.RELEASE);
         long waitMs = delayMs < 0 ? config.backoffMsAfter(record.deliveries) : delayMs;
         if (record.deliveries >= config.deliveriesMax()) {
             fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_DELIVERY_LIMIT, reason);

@@ -5,7 +5,9 @@ import static io.flotilla.broker.share.ShareFixture.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicsImage;
+import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import java.util.Map;
@@ -74,6 +76,25 @@ class ShareGroupsTest {
                 .isZero();
         assertThat(queue.load("new", 1, 1, 40).value().getHead().getProgress().getNextOffset())
                 .isEqualTo(40);
+    }
+
+    @Test
+    void kafkaConsumerStartsAtTheEarliestOffsetInAGroupThatAStubCreated() {
+        queue.groups.topicsChanged(ShareFixture.image(2));
+        var load = LoadShareState.newBuilder().setInitialOffset(40).setEarliestOffset(3);
+        queue.groups.load(
+                "mixed",
+                load.clone()
+                        .setPartition(ShareGroups.message(ShareFixture.PARTITION))
+                        .setFromEarliest(true)
+                        .build());
+
+        var second = queue.groups.load(
+                "mixed",
+                load.setPartition(ShareGroups.message(new PartitionId(ShareFixture.TOPIC, 1)))
+                        .build());
+
+        assertThat(second.value().getHead().getProgress().getNextOffset()).isEqualTo(3);
     }
 
     @Test

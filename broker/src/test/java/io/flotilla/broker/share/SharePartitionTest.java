@@ -125,6 +125,7 @@ class SharePartitionTest {
         assertThat(queue.ack(expired, 0, LockAction.ACCEPT)).contains(ErrorCode.INVALID_RECORD_STATE);
         assertThat(queue.partition.hasChanges()).isFalse();
         assertThat(queue.ack(current, 0, LockAction.ACCEPT)).isEmpty();
+        assertThat(queue.ack(expired, 0, LockAction.REJECT)).contains(ErrorCode.INVALID_RECORD_STATE);
         assertThat(queue.ack(current, 0, LockAction.ACCEPT)).isEmpty();
         assertThat(queue.ack(expired, 0, LockAction.ACCEPT)).contains(ErrorCode.INVALID_RECORD_STATE);
     }

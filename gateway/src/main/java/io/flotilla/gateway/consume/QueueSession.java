@@ -5,11 +5,14 @@ import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResponse;
+import io.flotilla.proto.v1.AcknowledgeResult;
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Acknowledgement;
 import io.flotilla.proto.v1.QueueSubscription;
@@ -23,6 +26,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -60,6 +64,11 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     /** The receipts that have timed out. They are outstanding until the client acknowledges them. */
     private final Set<String> timedOut = new HashSet<>();
+
+    /**
+     * The receipt of a record on its last attempt. No other record is received while it is outstanding and not renewed.
+     */
+    private @Nullable String lastAttempt;
 
     /** Lacks max_records. Null until the subscription arrives. */
     private @Nullable ReceiveRequest subscription;
@@ -117,7 +126,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             } else if (request.hasSubscribe()) {
                 throw Limits.invalid("the stream is already subscribed; open a new stream to change the subscription");
             } else {
-                acknowledge(subscription.getGroup(), request.getAcknowledgementsList(), bytes);
+                acknowledge(subscription, request.getAcknowledgementsList(), bytes);
             }
         });
     }
@@ -143,16 +152,20 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         queues.check(receive, caller);
         reserveStateBytes((long) prefetch * RECEIPT_BYTES, receive.getTopicsList());
         subscription = receive;
+        processingTimeoutMs =
+                config().renewEnabled() ? processingTimeoutMs : Math.min(processingTimeoutMs, receive.getLockMs());
         unresolvedTopics = receive.getTopicsCount();
         receive.getTopicsList().forEach(name -> requireTopic(name, 0, topic -> unresolvedTopics--));
     }
 
     /** A record's place in the prefetch window is free at once, so that the next Receive overlaps with the write. */
-    private void acknowledge(String group, List<Acknowledgement> acks, long bytes) {
+    private void acknowledge(ReceiveRequest current, List<Acknowledgement> acks, long bytes) {
         CompletableFuture<AcknowledgeResponse> confirmed = queues.acknowledgeForStream(
                 AcknowledgeRequest.newBuilder()
-                        .setGroup(group)
-                        .addAllAcknowledgements(acks)
+                        .setGroup(current.getGroup())
+                        .addAllAcknowledgements(acks.stream()
+                                .map(ack -> keepingLock(ack, current.getLockMs()))
+                                .toList())
                         .build(),
                 caller);
         Long now = context.clock().nanos();
@@ -161,6 +174,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             if (locked.remove(ack.getReceipt()) != null) {
                 if (renew) {
                     locked.put(ack.getReceipt(), now);
+                    lastAttempt = ack.getReceipt().equals(lastAttempt) ? null : lastAttempt;
                 }
             } else if (!renew) {
                 timedOut.remove(ack.getReceipt());
@@ -179,6 +193,22 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                     .setConfirmedRequest(number)
                     .addAllResults(response.getResultsList()));
         }));
+    }
+
+    /** A renewal must not shorten a lock that this stream renews only every {@code lockMs / 4}. */
+    private Acknowledgement keepingLock(Acknowledgement ack, int lockMs) {
+        boolean shortens = ack.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW
+                && ack.getDelayMs() >= 0
+                && ack.getDelayMs() < lockMs;
+        return shortens && locked.containsKey(ack.getReceipt())
+                ? ack.toBuilder().setDelayMs(lockMs).build()
+                : ack;
+    }
+
+    private ShareGroupConfig config() {
+        return context.image()
+                .get()
+                .shareGroupConfig(Objects.requireNonNull(subscription).getGroup());
     }
 
     @Override
@@ -215,7 +245,11 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         int room = Math.min(RECEIVE_RECORDS_MAX, prefetch - locked.size() - timedOut.size());
         if (now < receiveNanos) {
             return receiveNanos - now;
-        } else if (room > 0 && receiving == null && receiveFailure == null && unresolvedTopics == 0) {
+        } else if (room > 0
+                && !locked.containsKey(lastAttempt)
+                && receiving == null
+                && receiveFailure == null
+                && unresolvedTopics == 0) {
             receiving = queues.receiveForStream(
                     current.toBuilder().setMaxRecords(room).build(), caller);
             var unused = receiving.whenComplete((response, error) -> execute(() -> {
@@ -243,6 +277,10 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                     broker(now + RELEASE_TIMEOUT_NANOS));
         } else {
             records.forEach(record -> locked.put(record.getReceipt(), now));
+            int count = records.get(0).getDeliveryCount();
+            lastAttempt = count > 1 && count >= config().deliveriesMax()
+                    ? records.get(0).getReceipt()
+                    : null;
             send(ReceiveStreamResponse.newBuilder().addAllRecords(records));
         }
     }
@@ -281,14 +319,30 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 var renewal = Acknowledgement.newBuilder()
                         .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW)
                         .setDelayMs(current.getLockMs());
-                var unused = queues.acknowledgeForStream(request(current, renewed, renewal), broker(renewNanos));
+                var unused = queues.acknowledgeForStream(request(current, renewed, renewal), broker(renewNanos))
+                        .thenAccept(response -> execute(() -> onRenewed(renewed, response)));
             }
         }
         return locked.isEmpty() ? NEVER : renewNanos - now;
     }
 
+    /** Frees the places of records that were acknowledged elsewhere, or whose locks were lost. */
+    private void onRenewed(List<String> receipts, AcknowledgeResponse response) {
+        for (int i = 0; i < receipts.size(); i++) {
+            AcknowledgeResult result = response.getResults(i);
+            if (result.hasError() && Errors.ofMessage(result.getError()).code() == ErrorCode.INVALID_RECORD_STATE) {
+                locked.remove(receipts.get(i));
+            }
+        }
+    }
+
     /** Returns the outstanding records, and closes the stream once nothing is in flight. Locks that remain expire. */
     private void finish(ReceiveRequest current, long now) {
+        if ((cancelled || failure != null) && config().orderedByKey()) {
+            locked
+                    .clear(); // the consumer may still be processing them, so their keys stay blocked until the locks
+                              // expire
+        }
         if (!locked.isEmpty()) {
             CallContext broker = broker(now + RELEASE_TIMEOUT_NANOS);
             List<String> receipts = List.copyOf(locked.keySet());

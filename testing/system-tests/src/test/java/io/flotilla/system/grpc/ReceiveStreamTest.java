@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.Acknowledgement;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.QueueSubscription;
@@ -112,6 +113,36 @@ class ReceiveStreamTest {
 
         stream.write(acknowledgement(held.getReceipt()));
         assertThat(stream.read().getResults(0).getError().getMessage()).contains("has expired");
+    }
+
+    @Test
+    void recordThatCrashesEveryStreamDoesNotTakeItsNeighboursWithIt() throws Exception {
+        publish("poison", 3, 1);
+        for (int attempt = 1; attempt < 5; attempt++) {
+            var stream = open(subscription("poison"));
+            read(stream, 3);
+            stream.cancel("the worker crashed", null);
+        }
+
+        var last = open(subscription("poison"));
+        assertThat(describe(read(last, 1))).containsExactly("0#5");
+
+        assertThat(describe(receive("poison", 20_000))).containsExactly("1#5");
+        assertThat(describe(receive("poison", 20_000))).containsExactly("2#5");
+    }
+
+    @Test
+    void recordThatIsAcceptedElsewhereMakesRoom() throws Exception {
+        publish("elsewhere", 2, 1);
+        var stream = open(subscription("elsewhere").setPrefetch(1).setLockMs(2_000));
+
+        stub.acknowledge(AcknowledgeRequest.newBuilder()
+                .setGroup("elsewhere")
+                .addAcknowledgements(Acknowledgement.newBuilder()
+                        .setReceipt(read(stream, 1).get(0).getReceipt()))
+                .build());
+
+        assertThat(describe(read(stream, 1))).containsExactly("1#1");
     }
 
     @Test
