@@ -10,6 +10,7 @@ import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.console.ConsoleConsumerCommand;
 import io.flotilla.cli.console.ConsoleProducerCommand;
 import io.flotilla.cli.group.ConsumerGroupsCommand;
+import io.flotilla.cli.group.ShareGroupsCommand;
 import io.flotilla.cli.node.ConfigCommand;
 import io.flotilla.cli.node.DumpLogCommand;
 import io.flotilla.cli.node.ServerCommand;
@@ -48,6 +49,7 @@ import picocli.CommandLine.HelpCommand;
             ConsoleProducerCommand.class,
             ConsoleConsumerCommand.class,
             ConsumerGroupsCommand.class,
+            ShareGroupsCommand.class,
             TransactionsCommand.class,
             GetOffsetsCommand.class,
             ProducerPerfTestCommand.class,

@@ -58,6 +58,7 @@ public final class Admin implements AutoCloseable {
     private final OffsetQueries queries;
     private final QuorumAdmin quorum;
     private final GroupAdmin groups;
+    private final ShareGroupAdmin shareGroups;
     private final LogDirAdmin logDirs;
     private final SecurityAdmin security;
     /** The highest metadata revision produced by this client's changes; its reads wait for it. */
@@ -80,6 +81,7 @@ public final class Admin implements AutoCloseable {
                 ClientWiring.random());
         this.quorum = new QuorumAdmin(new QuorumCalls(calls), ClientWiring.clock());
         this.groups = new GroupAdmin(new GroupCalls(calls));
+        this.shareGroups = new ShareGroupAdmin(calls);
         this.logDirs = new LogDirAdmin(calls);
         this.security = new SecurityAdmin(calls);
         this.metadata = engine.metadata(random);
@@ -356,6 +358,11 @@ public final class Admin implements AutoCloseable {
                 .addAllTopics(List.of(topics))
                 .setMinRevision(revision.get())
                 .build());
+    }
+
+    /** Returns the share group operations. */
+    public ShareGroupAdmin shareGroups() {
+        return shareGroups;
     }
 
     /** Returns the consumer group operations. */

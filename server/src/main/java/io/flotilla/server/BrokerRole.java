@@ -170,6 +170,7 @@ final class BrokerRole implements AutoCloseable {
                         services.kafkaTransactions,
                         services.shares.kafka,
                         services.admin,
+                        services.shares.admin,
                         services.metadata,
                         services.isolation),
                 services.revisions,

@@ -29,6 +29,7 @@ import io.flotilla.broker.rpc.data.LogService;
 import io.flotilla.broker.rpc.group.GroupsService;
 import io.flotilla.broker.rpc.replication.ProbeService;
 import io.flotilla.broker.rpc.replication.ReplicationService;
+import io.flotilla.broker.rpc.share.ShareServices;
 import io.flotilla.broker.rpc.transaction.TransactionServices;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.TopicResolver;
@@ -158,6 +159,7 @@ final class BrokerServices {
                 AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
+                ShareServices.forClients(shares.admin, CLIENT, base.clock),
                 TransactionServices.forClients(transactions, transactionAdmin, CLIENT, base.clock));
     }
 

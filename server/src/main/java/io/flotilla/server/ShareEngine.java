@@ -1,8 +1,10 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.api.group.PartitionLagClient;
 import io.flotilla.broker.api.share.KafkaShareApi;
 import io.flotilla.broker.api.share.PeerShareHandler;
+import io.flotilla.broker.api.share.ShareAdminApi;
 import io.flotilla.broker.api.share.ShareRouter;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.network.MemoryPool;
@@ -27,6 +29,7 @@ final class ShareEngine {
     final ShareRouter router;
     final SharePartitionManager partitions;
     final KafkaShareApi kafka;
+    final ShareAdminApi admin;
 
     private final BrokerContext base;
     private final PeerShareHandler handler;
@@ -57,6 +60,11 @@ final class ShareEngine {
                 partitions,
                 base.ports.readers(),
                 new MemoryPool(base.budget.limitBytes() / 16, base.budget::addPooled));
+        this.admin = new ShareAdminApi(
+                base.config.nodeId(),
+                router,
+                new PartitionLagClient(base.peers, base.image),
+                base.security.authorizer());
     }
 
     private CompletableFuture<ShareResponse> handle(ShareRequest request) {

@@ -27,6 +27,8 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -129,6 +131,23 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
             end = batch.nextOffset();
         }
         return new Scan(records, end, leaderEpoch);
+    }
+
+    /** Scans the records at the offsets, which must be below the readable end. Leaves out those that are missing. */
+    public List<ScannedRecord> scanAt(NavigableSet<Long> offsets, ShareGroupConfig config) {
+        List<ScannedRecord> records = new ArrayList<>();
+        Long from = offsets.ceiling(log.view().logStart());
+        while (from != null) {
+            Batch batch = batches(from, 1).get(0);
+            long end = batch.view().nextOffset();
+            if (batch.visible()) {
+                int limit = records.size() + (int) (Objects.requireNonNull(offsets.lower(end)) - from + 1);
+                scanBatch(batch.view(), from, limit, config, Long.MAX_VALUE, records);
+                records.removeIf(record -> !offsets.contains(record.offset()));
+            }
+            from = offsets.ceiling(end);
+        }
+        return records;
     }
 
     /** Decompresses only if the header does not tell the offsets, keys and due times that the group needs. */

@@ -3,6 +3,7 @@ package io.flotilla.broker.queue;
 import io.flotilla.broker.group.EventTime;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.partition.Partition;
+import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.share.AcquireParams;
 import io.flotilla.broker.share.ShareErrors;
 import io.flotilla.broker.share.SharePartition;
@@ -10,6 +11,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicImage;
 import java.util.List;
 import java.util.Map;
@@ -85,6 +87,20 @@ public final class SharePartitionManager {
                         leader -> leader.update(operation, result),
                         error -> result.completeExceptionally(error.exception())));
         return result;
+    }
+
+    /** Reads a partition that this broker leads, without aborted records. Fails with a FlotillaException. */
+    public <R> CompletableFuture<R> read(
+            String group, PartitionId id, BiFunction<ShareLogReader, ShareGroupConfig, R> read) {
+        CommittedLog log = ports.partitions()
+                .apply(id)
+                .map(partition -> partition.publisher().current())
+                .orElse(null);
+        ShareGroupConfig config = ports.image().get().shareGroupConfig(group);
+        return log == null
+                ? CompletableFuture.failedFuture(
+                        ShareErrors.unloaded("it does not lead " + id).exception())
+                : ShareLogReader.async(ports.readers(), () -> read.apply(new ShareLogReader(log, true), config));
     }
 
     /** Discards a group's state, after its coordinator has reset or deleted it. Otherwise the next write finds out. */

@@ -40,7 +40,7 @@ public final class ShareErrors {
                 .withRetryAfterMs(RETRY_AFTER_MS);
     }
 
-    static FlotillaError notFound(String group) {
+    public static FlotillaError notFound(String group) {
         return FlotillaError.notApplied(
                 ErrorCode.GROUP_ID_NOT_FOUND,
                 "share group '" + group + "' does not exist, or has not read this partition");

@@ -16,6 +16,7 @@ import io.flotilla.proto.internal.v1.SharePageKey;
 import io.flotilla.proto.internal.v1.SharePartitionKey;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -28,11 +29,15 @@ final class ShareGroupStore {
     static final int HEAD_BYTES = 512;
 
     private static final int PAGE_BYTES = 96;
+    private static final int POSITION_BYTES = 128;
 
     private final GroupQuota quota;
 
     /** Has an entry while a group has any record. */
     final NavigableMap<String, NavigableMap<PartitionId, StoredSharePartition>> groups = new TreeMap<>();
+
+    /** The groups' records, where they are not empty. */
+    private final Map<String, ShareGroupValue> values = new TreeMap<>();
 
     private List<CoordinatorRecord> written = new ArrayList<>();
     private long lastEpoch;
@@ -61,6 +66,13 @@ final class ShareGroupStore {
     }
 
     private void apply(GroupRecordKey key, byte @Nullable [] value) {
+        if (key.hasShareGroup()) {
+            setValue(
+                    key.getShareGroup().getGroup(),
+                    value == null
+                            ? ShareGroupValue.getDefaultInstance()
+                            : parse(value).getShareGroup());
+        }
         if (key.hasShareEpoch() && value != null) {
             lastEpoch = parse(value).getShareEpoch();
         } else if (key.hasShareGroup() && value == null) {
@@ -86,6 +98,15 @@ final class ShareGroupStore {
         }
         quota.groups().add(groups.size() - chargedGroups);
         chargedGroups = groups.size();
+    }
+
+    private void setValue(String group, ShareGroupValue value) {
+        charge((long) POSITION_BYTES * (value.getRedrivenCount() - value(group).getRedrivenCount()));
+        values.compute(group, (name, old) -> value.getRedrivenCount() == 0 ? null : value);
+    }
+
+    ShareGroupValue value(String group) {
+        return values.getOrDefault(group, ShareGroupValue.getDefaultInstance());
     }
 
     private void update(SharePartitionKey key, boolean create, Consumer<StoredSharePartition> change) {
@@ -128,6 +149,12 @@ final class ShareGroupStore {
         write(
                 GroupRecordKey.newBuilder().setShareGroup(GroupKey.newBuilder().setGroup(group)),
                 exists ? GroupRecordValue.newBuilder().setShareGroup(ShareGroupValue.getDefaultInstance()) : null);
+    }
+
+    void writeGroup(String group, ShareGroupValue.Builder value) {
+        write(
+                GroupRecordKey.newBuilder().setShareGroup(GroupKey.newBuilder().setGroup(group)),
+                GroupRecordValue.newBuilder().setShareGroup(value));
     }
 
     void writeHead(String group, PartitionId id, ShareHead.@Nullable Builder head) {

@@ -6,14 +6,17 @@ import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
+import io.flotilla.proto.internal.v1.ShareGroupValue;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.SharePartitionId;
+import io.flotilla.proto.internal.v1.SharePosition;
 import io.flotilla.proto.internal.v1.ShareProgress;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import io.flotilla.proto.internal.v1.WrittenShareState;
@@ -23,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * then {@link #loaded}, then pass requests, and finally {@link #release}. One thread.
  */
 public final class ShareGroups {
+
+    /** Keeps a group's record within one batch. */
+    private static final int REDRIVE_POSITIONS_MAX = 10_000;
 
     private final ShareGroupStore store;
     private final ShareMembers members;
@@ -260,6 +268,11 @@ public final class ShareGroups {
         return contains(group) ? accept(summarize(group, now)) : reject(ShareErrors.notFound(group));
     }
 
+    /** In ascending order. */
+    public List<String> groupIds() {
+        return List.copyOf(store.groups.keySet());
+    }
+
     /** Ordered by group id. */
     public List<ShareGroupSummary> describeAll(EventTime now) {
         return store.groups.keySet().stream()
@@ -295,6 +308,46 @@ public final class ShareGroups {
         return accept(true);
     }
 
+    /** Returns the topics that had state. */
+    public ShareDecision<Set<TopicId>> deleteTopics(String group, Set<TopicId> topics) {
+        Optional<FlotillaError> error = contains(group) ? checkEmpty(group) : Optional.of(ShareErrors.notFound(group));
+        if (error.isPresent()) {
+            return reject(error.get());
+        }
+        Set<TopicId> deleted = new TreeSet<>();
+        for (PartitionId id :
+                List.copyOf(Objects.requireNonNull(store.groups.get(group)).keySet())) {
+            if (topics.contains(id.topic())) {
+                replace(group, id, null);
+                deleted.add(id.topic());
+            }
+        }
+        return accept(deleted);
+    }
+
+    /** Where the next redrive starts, for each dead-letter partition that has been redriven. */
+    public List<SharePosition> redrivePositions(String group) {
+        return store.value(group).getRedrivenList();
+    }
+
+    /** A position never moves back. */
+    public ShareDecision<Boolean> advanceRedrive(String group, SharePosition position) {
+        if (!contains(group)) {
+            return reject(ShareErrors.notFound(group));
+        }
+        ShareGroupValue.Builder value = ShareGroupValue.newBuilder().addRedriven(position);
+        for (SharePosition old : redrivePositions(group)) {
+            if (partitionId(old).equals(partitionId(position))) {
+                value.getRedrivenBuilder(0).setOffset(Math.max(old.getOffset(), position.getOffset()));
+            } else if (value.getRedrivenCount() < REDRIVE_POSITIONS_MAX
+                    && image.topics().partition(partitionId(old)).isPresent()) {
+                value.addRedriven(old);
+            }
+        }
+        store.writeGroup(group, value);
+        return accept(true);
+    }
+
     public ShareDecision<Boolean> delete(String group) {
         var partitions = store.groups.get(group);
         if (partitions == null) {
@@ -327,6 +380,18 @@ public final class ShareGroups {
 
     public static PartitionId partitionId(SharePartitionId message) {
         return new PartitionId(Ids.topic(message.getTopicId()), message.getPartition());
+    }
+
+    public static PartitionId partitionId(SharePosition message) {
+        return new PartitionId(Ids.topic(message.getTopicId()), message.getPartition());
+    }
+
+    public static SharePosition position(PartitionId id, long offset) {
+        return SharePosition.newBuilder()
+                .setTopicId(Ids.bytes(id.topic()))
+                .setPartition(id.partition())
+                .setOffset(offset)
+                .build();
     }
 
     public static SharePartitionId message(PartitionId id) {

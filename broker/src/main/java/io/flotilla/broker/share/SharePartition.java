@@ -127,9 +127,18 @@ public final class SharePartition {
         }
     }
 
+    public boolean isFinished(long offset) {
+        return offset < nextOffset() && !records.byOffset.containsKey(offset);
+    }
+
+    public boolean isDeadLettering(long offset) {
+        ShareRecord record = records.byOffset.get(offset);
+        return record != null && record.state == ShareState.SHARE_STATE_DEAD_LETTERING;
+    }
+
     /** Makes a finished record deliverable again, with a delivery count of 0. False if it is not finished. */
     public boolean reopen(ScannedRecord record, EventTime now) {
-        boolean finished = record.offset() < nextOffset() && !records.byOffset.containsKey(record.offset());
+        boolean finished = isFinished(record.offset());
         if (finished) { // its age and TTL start again
             add(
                     new ScannedRecord(

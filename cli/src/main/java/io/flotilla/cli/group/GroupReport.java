@@ -4,7 +4,7 @@ import io.flotilla.cli.common.Table;
 import java.util.List;
 import java.util.Map;
 
-/** A report on consumer groups, as a table or as JSON. */
+/** A report on groups, as a table or as JSON. */
 interface GroupReport {
     /** A table with the columns of Kafka's tool. */
     Table table();

@@ -1,5 +1,6 @@
 package io.flotilla.cli.group;
 
+import com.google.common.collect.Maps;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.client.Admin;
 import io.flotilla.client.CommittedOffset;
@@ -43,9 +44,13 @@ final class OffsetReset {
         this.warning = warning;
     }
 
-    /** The new offsets of a group, which need not exist yet. */
+    /** The new offsets of a consumer group, which need not exist yet. */
     Map<TopicPartition, Long> of(String group) throws CommandFailure {
-        Map<TopicPartition, CommittedOffset> committed = committed(group);
+        return of(group, Maps.transformValues(committed(group), CommittedOffset::offset));
+    }
+
+    /** @param committed the group's current offsets */
+    Map<TopicPartition, Long> of(String group, Map<TopicPartition, Long> committed) throws CommandFailure {
         ResetOptions.Scenario scenario = options.scenario();
         Map<TopicPartition, Long> wanted = scenario.fromFile != null
                 ? fromFile(scenario.fromFile, group)
@@ -78,9 +83,7 @@ final class OffsetReset {
     }
 
     private Map<TopicPartition, Long> wanted(
-            ResetOptions.Scenario scenario,
-            Collection<TopicPartition> partitions,
-            Map<TopicPartition, CommittedOffset> committed)
+            ResetOptions.Scenario scenario, Collection<TopicPartition> partitions, Map<TopicPartition, Long> committed)
             throws CommandFailure {
         if (scenario.toEarliest) {
             return all(partitions, OffsetSpec.earliest());
@@ -101,30 +104,28 @@ final class OffsetReset {
 
     /** The committed offset, or the latest offset for a partition without one. */
     private Map<TopicPartition, Long> current(
-            Collection<TopicPartition> partitions, Map<TopicPartition, CommittedOffset> committed)
-            throws CommandFailure {
+            Collection<TopicPartition> partitions, Map<TopicPartition, Long> committed) throws CommandFailure {
         Collection<TopicPartition> others = new TreeSet<>(partitions);
         others.removeAll(committed.keySet());
         Map<TopicPartition, Long> offsets = new TreeMap<>(all(others, OffsetSpec.latest()));
         partitions.forEach(partition -> {
-            CommittedOffset offset = committed.get(partition);
+            Long offset = committed.get(partition);
             if (offset != null) {
-                offsets.put(partition, offset.offset());
+                offsets.put(partition, offset);
             }
         });
         return offsets;
     }
 
     private static Map<TopicPartition, Long> shifted(
-            Collection<TopicPartition> partitions, Map<TopicPartition, CommittedOffset> committed, long by)
-            throws CommandFailure {
+            Collection<TopicPartition> partitions, Map<TopicPartition, Long> committed, long by) throws CommandFailure {
         Map<TopicPartition, Long> offsets = new TreeMap<>();
         for (TopicPartition partition : partitions) {
-            CommittedOffset offset = committed.get(partition);
+            Long offset = committed.get(partition);
             if (offset == null) {
                 throw new CommandFailure("--shift-by: the group has no committed offset for " + partition);
             }
-            long shifted = offset.offset() + by;
+            long shifted = offset + by;
             // An overflow saturates, and is then clamped to the log end.
             offsets.put(partition, by > 0 && shifted < 0 ? Long.MAX_VALUE : shifted);
         }

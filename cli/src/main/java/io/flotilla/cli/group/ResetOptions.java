@@ -61,9 +61,7 @@ final class ResetOptions {
         Path fromFile;
     }
 
-    @Option(
-            names = "--all-topics",
-            description = "with --reset-offsets: all topics with committed offsets in the group")
+    @Option(names = "--all-topics", description = "with --reset-offsets: all topics for which the group has offsets")
     private boolean allTopics;
 
     @Option(
@@ -72,12 +70,10 @@ final class ResetOptions {
             description = "topic, optionally with partitions; repeatable")
     private List<String> topics = List.of();
 
-    @Option(
-            names = "--dry-run",
-            description = "with --reset-offsets: print the new offsets without committing them; the default")
+    @Option(names = "--dry-run", description = "print what would change, without changing it; the default")
     private boolean dryRun;
 
-    @Option(names = "--execute", description = "with --reset-offsets: commit the new offsets")
+    @Option(names = "--execute", description = "make the change, instead of only printing it")
     private boolean execute;
 
     @Option(names = "--export", description = "with --reset-offsets: print the offsets as CSV for --from-file")
@@ -126,6 +122,18 @@ final class ResetOptions {
                 .filter(rule -> !rule.holds())
                 .map(Rule::otherwise)
                 .findFirst();
+    }
+
+    /** As {@link #defect}, for a redrive, whose topics are dead-letter topics. */
+    Optional<String> redriveDefect() {
+        return scenario == null && !allTopics && !export && !(dryRun && execute)
+                ? Optional.empty()
+                : Optional.of(
+                        "--redrive accepts either --dry-run or --execute, and no other option of --reset-offsets");
+    }
+
+    List<String> topics() {
+        return topics;
     }
 
     private record Rule(boolean holds, String otherwise) {}

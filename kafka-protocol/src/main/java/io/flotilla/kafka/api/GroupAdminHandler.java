@@ -15,7 +15,9 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.Resource;
+import io.flotilla.proto.v1.DeleteShareGroupRequest;
 import io.flotilla.proto.v1.GroupResult;
+import io.flotilla.proto.v1.ListedShareGroup;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
@@ -61,18 +64,21 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
     }
 
     private CompletionStage<ListGroupsResponseData> list(ListGroupsRequestData body) {
-        return context.groups().listLocalGroups(caller).thenApply(listing -> {
-            var response = new ListGroupsResponseData();
-            if (!listing.errors().isEmpty()) {
-                return response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
-            }
-            Predicate<String> states = filter(body.statesFilter());
-            Predicate<String> types = filter(body.typesFilter());
-            return response.setGroups(listing.groups().stream()
-                    .map(GroupAdminHandler::listed)
-                    .filter(group -> states.test(group.groupState()) && types.test(group.groupType()))
-                    .toList());
-        });
+        return context.groups()
+                .listLocalGroups(caller)
+                .thenCombine(context.shareAdmin().listLocal(caller), (listing, shares) -> {
+                    var response = new ListGroupsResponseData();
+                    if (!listing.errors().isEmpty() || shares.getErrorsCount() > 0) {
+                        return response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+                    }
+                    Predicate<String> states = filter(body.statesFilter());
+                    Predicate<String> types = filter(body.typesFilter());
+                    return response.setGroups(Stream.concat(
+                                    listing.groups().stream().map(GroupAdminHandler::listed),
+                                    shares.getGroupsList().stream().map(GroupAdminHandler::listed))
+                            .filter(group -> states.test(group.groupState()) && types.test(group.groupType()))
+                            .toList());
+                });
     }
 
     private static Predicate<String> filter(List<String> wanted) {
@@ -90,6 +96,14 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
                 .orElseGet(() -> listed.setGroupType("consumer")
                         .setProtocolType(ConsumerProtocol.PROTOCOL_TYPE)
                         .setGroupState(name(group.state())));
+    }
+
+    private static ListGroupsResponseData.ListedGroup listed(ListedShareGroup group) {
+        return new ListGroupsResponseData.ListedGroup()
+                .setGroupId(group.getGroup())
+                .setGroupType("share")
+                .setProtocolType("share")
+                .setGroupState(group.getMembers() == 0 ? "Empty" : "Stable");
     }
 
     private static String name(Enum<?> state) {
@@ -253,11 +267,27 @@ record GroupAdminHandler(KafkaContext context, KafkaRequest request, CallContext
                         .toList());
     }
 
+    private CompletableFuture<GroupResult> delete(String group) {
+        GroupResult.Builder result = GroupResult.newBuilder().setGroup(group);
+        return context.shareAdmin()
+                .mayDeleteLocal(group, caller)
+                .thenCompose(isShare -> isShare
+                        ? context.shareAdmin()
+                                .delete(
+                                        DeleteShareGroupRequest.newBuilder()
+                                                .setGroup(group)
+                                                .build(),
+                                        caller)
+                                .thenApply(deleted -> result.build())
+                        : context.groups().deleteLocalGroup(group, caller))
+                .exceptionally(
+                        failure -> result.setError(io.flotilla.model.wire.Errors.toMessage(KafkaErrors.of(failure)))
+                                .build());
+    }
+
     private CompletionStage<DeleteGroupsResponseData> delete(DeleteGroupsRequestData body) {
-        List<CompletableFuture<GroupResult>> deletions = body.groupsNames().stream()
-                .distinct()
-                .map(group -> context.groups().deleteLocalGroup(group, caller))
-                .toList();
+        List<CompletableFuture<GroupResult>> deletions =
+                body.groupsNames().stream().distinct().map(this::delete).toList();
         return CompletableFutures.allAsList(deletions).thenApply(results -> {
             var response = new DeleteGroupsResponseData();
             for (GroupResult result : results) {

@@ -107,6 +107,8 @@ public final class KafkaApis {
             case SHARE_GROUP_HEARTBEAT, SHARE_GROUP_DESCRIBE, SHARE_FETCH, SHARE_ACKNOWLEDGE -> share(request, caller);
             case LIST_GROUPS, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE, DELETE_GROUPS ->
                 coordinator(request, new GroupAdminHandler(context, request, caller)::handle);
+            case DESCRIBE_SHARE_GROUP_OFFSETS, ALTER_SHARE_GROUP_OFFSETS, DELETE_SHARE_GROUP_OFFSETS ->
+                coordinator(request, new ShareOffsetsHandler(context, request, caller)::handle);
             case OFFSET_DELETE -> coordinator(request, () -> new GroupOffsetsHandler(context).delete(request, caller));
             case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
                 admin(request, new TopicsHandler(context, request, caller)::handle);

@@ -9,6 +9,7 @@ import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.api.share.KafkaShareApi;
+import io.flotilla.broker.api.share.ShareAdminApi;
 import io.flotilla.broker.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
@@ -62,6 +63,7 @@ public record KafkaContext(
             KafkaTransactionApi transactions,
             KafkaShareApi shares,
             AdminApi admin,
+            ShareAdminApi shareAdmin,
             MetadataApi metadata,
             IsolationDetector isolation) {}
 
@@ -80,6 +82,10 @@ public record KafkaContext(
 
     AdminApi admin() {
         return apis.admin();
+    }
+
+    ShareAdminApi shareAdmin() {
+        return apis.shareAdmin();
     }
 
     GroupApi groups() {

@@ -41,6 +41,7 @@ public abstract class KafkaScript {
         scripts.add(new ProduceScript());
         scripts.add(new MigrationScript());
         scripts.add(new ShareConsumerScript());
+        scripts.add(new ShareAdminScript());
         scripts.add(new TransactionsScript());
         String only = System.getProperty("flotilla.kafka.script");
         scripts.removeIf(script -> only != null && !script.name.equals(only));

@@ -50,6 +50,8 @@ public record PeerShareHandler(
             case ACKNOWLEDGE ->
                 acknowledge(group, request.getAcknowledge())
                         .thenApply(results -> response.setAcknowledged(results).build());
+            case LIST, DESCRIBE, RESET, DELETE_TOPICS, DELETE, REDRIVEN, UNLOAD, READ_DEAD_LETTERS, REOPEN ->
+                new ShareAdminHandler(coordinator, partitions, group).handle(request);
             case KIND_NOT_SET ->
                 CompletableFuture.failedFuture(
                         FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, "the request specifies no operation")

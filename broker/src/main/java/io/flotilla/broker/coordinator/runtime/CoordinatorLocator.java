@@ -57,6 +57,11 @@ public final class CoordinatorLocator {
         return topic().flatMap(found -> found.partition(number)).map(state -> new Location(number, state));
     }
 
+    /** The address at which clients reach a coordinator. */
+    public String clientEndpoint(int brokerId) {
+        return endpoints.clientEndpoint(brokerId);
+    }
+
     /** The error for a key that this broker does not coordinate. It names the coordinator if there is one. */
     public FlotillaError notCoordinator(String key) {
         String subject = topic.keyType() + " '"

@@ -1,22 +1,35 @@
 package io.flotilla.broker.rpc.share;
 
 import io.flotilla.broker.api.share.PeerShareHandler;
+import io.flotilla.broker.api.share.ShareAdminApi;
 import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
+import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Serves the share requests of other brokers over gRPC. */
+/** Serves share group administration, and the share requests of other brokers, over gRPC. */
 public final class ShareServices {
 
     private ShareServices() {}
+
+    public static ServerServiceDefinition forClients(ShareAdminApi api, String listener, Clock clock) {
+        return new ServiceBuilder(ShareGroupsServiceGrpc.getServiceDescriptor(), listener, clock)
+                .unary(ShareGroupsServiceGrpc.getListShareGroupsMethod(), (request, caller) -> api.list(caller))
+                .unary(ShareGroupsServiceGrpc.getDescribeShareGroupMethod(), api::describe)
+                .unary(ShareGroupsServiceGrpc.getResetShareGroupOffsetsMethod(), api::reset)
+                .unary(ShareGroupsServiceGrpc.getDeleteShareGroupOffsetsMethod(), api::deleteOffsets)
+                .unary(ShareGroupsServiceGrpc.getDeleteShareGroupMethod(), api::delete)
+                .unary(ShareGroupsServiceGrpc.getRedriveMethod(), api::redrive)
+                .build();
+    }
 
     /**
      * For the internal listener only.

@@ -10,6 +10,7 @@ import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.api.HttpApi;
@@ -88,7 +89,11 @@ class AuthorizationRulesTest {
             group.READ topic.DESCRIBE: GroupsService/Join
             group.DESCRIBE: GroupsService/FindCoordinators, GroupsService/DescribeGroups
             group.DESCRIBE topic.DESCRIBE: GroupsService/FetchOffsets
-            group.DELETE: GroupsService/DeleteGroups
+            group.DELETE: GroupsService/DeleteGroups, ShareGroupsService/DeleteShareGroup
+            cluster.DESCRIBE shows=subject: ShareGroupsService/ListShareGroups
+            group.DESCRIBE: ShareGroupsService/DescribeShareGroup
+            group.READ topic.READ: ShareGroupsService/ResetShareGroupOffsets, ShareGroupsService/Redrive
+            group.DELETE topic.READ: ShareGroupsService/DeleteShareGroupOffsets
             id.WRITE: TransactionService/InitTransactions, TransactionService/EndTransaction
             id.WRITE topic.WRITE: StreamService/Transact, LogService/Produce transactional
             id.WRITE group.READ topic.READ: GroupsService/CommitOffsets transactional
@@ -128,7 +133,9 @@ class AuthorizationRulesTest {
             group.DESCRIBE: FIND_COORDINATOR, DESCRIBE_GROUPS, CONSUMER_GROUP_DESCRIBE, SHARE_GROUP_DESCRIBE
             group.DESCRIBE topic.DESCRIBE: OFFSET_FETCH
             group.DELETE: DELETE_GROUPS
-            group.DELETE topic.READ: OFFSET_DELETE
+            group.DELETE topic.READ: OFFSET_DELETE, DELETE_SHARE_GROUP_OFFSETS
+            group.DESCRIBE topic.DESCRIBE: DESCRIBE_SHARE_GROUP_OFFSETS
+            group.READ topic.READ: ALTER_SHARE_GROUP_OFFSETS
             id.WRITE: END_TXN
             id.WRITE topic.WRITE: ADD_PARTITIONS_TO_TXN
             id.WRITE group.READ: ADD_OFFSETS_TO_TXN
@@ -222,7 +229,12 @@ class AuthorizationRulesTest {
         CLUSTER.createUser(SASL_USER);
         restoreTopicAndGroup();
         ManagedChannel channel = CLUSTER.as("admin").channel(CLUSTER.client());
-        try { // Transact waits until the coordinator has loaded
+        try {
+            // Creates a share group for the listing.
+            var reset = ShareGroupsServiceGrpc.getResetShareGroupOffsetsMethod();
+            GrpcSamples.first(
+                    channel, reset, new GrpcSamples(NAME, NAME + "-share", CLUSTER.raft()).request(reset, ""));
+            // Transact waits until the coordinator has loaded.
             var transact = StreamServiceGrpc.getTransactMethod();
             GrpcSamples.first(channel, transact, new GrpcSamples(NAME, NAME, CLUSTER.raft()).request(transact, ""));
         } finally {

@@ -50,7 +50,7 @@ final class KafkaSamples {
 
     /** @param user the user that the SaslAuthenticate request logs in as */
     KafkaSamples(String topic, Uuid topicId, String group, String user) {
-        set(topic, "name topic topic_names resource_name subscribed_topic_names");
+        set(topic, "name topic topic_name topic_names resource_name subscribed_topic_names");
         set(topic, "transactional_ids v3_and_below_transactional_id END_TXN.transactional_id");
         set(topic, "ADD_OFFSETS_TO_TXN.transactional_id TXN_OFFSET_COMMIT.transactional_id");
         set(group, "group_id group_ids groups groups_names coordinator_keys");

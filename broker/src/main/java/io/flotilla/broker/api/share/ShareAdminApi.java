@@ -1,0 +1,333 @@
+package io.flotilla.broker.api.share;
+
+import static io.flotilla.model.security.AclOperation.DELETE;
+import static io.flotilla.model.security.AclOperation.DESCRIBE;
+import static io.flotilla.model.security.AclOperation.READ;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.api.group.PartitionLagClient;
+import io.flotilla.broker.api.group.PartitionLagClient.PartitionOffset;
+import io.flotilla.broker.group.GroupRequestValidation;
+import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.share.ShareErrors;
+import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.DeleteShareTopics;
+import io.flotilla.proto.internal.v1.ResetShareState;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.internal.v1.StoredShareGroup;
+import io.flotilla.proto.internal.v1.StoredShareSummary;
+import io.flotilla.proto.internal.v1.UnloadShareState;
+import io.flotilla.proto.v1.DeleteShareGroupOffsetsRequest;
+import io.flotilla.proto.v1.DeleteShareGroupOffsetsResponse;
+import io.flotilla.proto.v1.DeleteShareGroupRequest;
+import io.flotilla.proto.v1.DeleteShareGroupResponse;
+import io.flotilla.proto.v1.DescribeShareGroupRequest;
+import io.flotilla.proto.v1.DescribeShareGroupResponse;
+import io.flotilla.proto.v1.ListShareGroupsRequest;
+import io.flotilla.proto.v1.ListShareGroupsResponse;
+import io.flotilla.proto.v1.ListedShareGroup;
+import io.flotilla.proto.v1.PartitionLag;
+import io.flotilla.proto.v1.RedriveRequest;
+import io.flotilla.proto.v1.RedriveResponse;
+import io.flotilla.proto.v1.ResetShareGroupOffsetsRequest;
+import io.flotilla.proto.v1.ResetShareGroupOffsetsResponse;
+import io.flotilla.proto.v1.ShareGroupMember;
+import io.flotilla.proto.v1.ShareOffsetsResult;
+import io.flotilla.proto.v1.SharePartitionDescription;
+import io.flotilla.proto.v1.ShareStartOffset;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Administers share groups through any broker, for every protocol; share_groups.proto describes the requests. An
+ * invalid or denied request may throw a FlotillaException, and futures fail with one. Thread-safe; never blocks.
+ *
+ * @param self this broker's id
+ */
+public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lags, Authorizer authorizer) {
+    private static final int ENTRIES_MAX = 10_000;
+
+    public CompletableFuture<ListShareGroupsResponse> list(CallContext caller) {
+        reject(ShareErrors.checkFeatureLevel(image().featureLevel()));
+        return list(
+                router.coordinators().topic().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .map(PartitionState::leader)
+                        .distinct()
+                        .toList(),
+                caller);
+    }
+
+    /** Kafka's ListGroups: only the groups that this broker coordinates. */
+    public CompletableFuture<ListShareGroupsResponse> listLocal(CallContext caller) {
+        return list(List.of(self), caller);
+    }
+
+    private CompletableFuture<ListShareGroupsResponse> list(List<Integer> brokers, CallContext caller) {
+        List<CompletableFuture<ListShareGroupsResponse>> parts = brokers.stream()
+                .map(broker -> send(
+                                broker, ShareRequest.newBuilder().setList(ListShareGroupsRequest.getDefaultInstance()))
+                        .thenApply(ShareResponse::getListed)
+                        .exceptionally(failure -> ListShareGroupsResponse.newBuilder()
+                                .addErrors(Errors.toMessage(error(failure)))
+                                .build()))
+                .toList();
+        boolean all = authorizer.allows(caller, DESCRIBE, Resource.CLUSTER);
+        return CompletableFutures.allAsList(parts).thenApply(responses -> {
+            Map<String, ListedShareGroup> groups = new TreeMap<>();
+            ListShareGroupsResponse.Builder merged = ListShareGroupsResponse.newBuilder();
+            for (ListShareGroupsResponse response : responses) {
+                merged.addAllErrors(response.getErrorsList());
+                response.getGroupsList().forEach(group -> groups.put(group.getGroup(), group));
+            }
+            groups.keySet().removeIf(group -> !all && !authorizer.allows(caller, DESCRIBE, Resource.group(group)));
+            return merged.addAllGroups(groups.values()).build();
+        });
+    }
+
+    public CompletableFuture<DescribeShareGroupResponse> describe(
+            DescribeShareGroupRequest request, CallContext caller) {
+        String group = request.getGroup();
+        check(group, DESCRIBE, caller);
+        return stored(group).thenCompose(stored -> {
+            int coordinator = router.coordinators()
+                    .locate(group)
+                    .map(location -> location.state().leader())
+                    .orElse(PartitionState.NO_LEADER);
+            var response = DescribeShareGroupResponse.newBuilder()
+                    .setCoordinatorId(coordinator)
+                    .setCoordinatorEndpoint(router.coordinators().clientEndpoint(coordinator));
+            for (ShareGroupMember member : stored.getMembersList()) {
+                response.addMembers(member.toBuilder()
+                        .clearTopics()
+                        .addAllTopics(member.getTopicsList().stream()
+                                .filter(topic -> authorizer.mayDescribeTopic(caller, topic))
+                                .toList()));
+            }
+            return lags.of(stored.getPartitionsList().stream()
+                            .map(ShareAdminApi::next)
+                            .toList())
+                    .thenApply(unscanned -> response.addAllPartitions(stored.getPartitionsList().stream()
+                                    .flatMap(partition ->
+                                            describe(group, partition, unscanned.get(next(partition))).stream())
+                                    .filter(partition -> authorizer.mayDescribeTopic(caller, partition.getTopic()))
+                                    .sorted(Comparator.comparing(SharePartitionDescription::getTopic))
+                                    .toList())
+                            .build());
+        });
+    }
+
+    private static PartitionOffset next(StoredShareSummary partition) {
+        return new PartitionOffset(
+                ShareGroups.partitionId(partition.getNext()),
+                partition.getNext().getOffset());
+    }
+
+    /** Empty if the topic was deleted. */
+    private Optional<SharePartitionDescription> describe(
+            String group, StoredShareSummary stored, @Nullable PartitionLag unscanned) {
+        SharePartitionDescription.Builder partition = stored.getScanned().toBuilder();
+        if (unscanned == null) {
+            partition.clearDepth().clearOldestAgeMs();
+        } else {
+            long delayMs = Math.max(0, image().shareGroupConfig(group).delayMs());
+            partition
+                    .setDepth(partition.getDepth() + unscanned.getRecords())
+                    .setOldestAgeMs(Math.max(partition.getOldestAgeMs(), unscanned.getAgeMs() - delayMs));
+        }
+        return image().topics()
+                .withId(next(stored).partition().topic())
+                .map(topic -> partition.setTopic(topic.name()).build());
+    }
+
+    /** For Kafka's DeleteGroups: whether this is a share group that the caller may delete. Needs the coordinator. */
+    public CompletableFuture<Boolean> mayDeleteLocal(String group, CallContext caller) {
+        if (!authorizer.allows(caller, DELETE, Resource.group(group))) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return send(self, describeRequest(group)).handle((found, failure) -> {
+            if (failure != null && error(failure).code() != ErrorCode.GROUP_ID_NOT_FOUND) {
+                throw error(failure).exception();
+            }
+            return failure == null;
+        });
+    }
+
+    public CompletableFuture<DeleteShareGroupResponse> delete(DeleteShareGroupRequest request, CallContext caller) {
+        check(request.getGroup(), DELETE, caller);
+        return change(
+                caller,
+                request,
+                request.getGroup(),
+                toExisting(message(request.getGroup()).setDelete(request))
+                        .thenApply(done -> DeleteShareGroupResponse.getDefaultInstance()));
+    }
+
+    public CompletableFuture<ResetShareGroupOffsetsResponse> reset(
+            ResetShareGroupOffsetsRequest request, CallContext caller) {
+        check(request.getGroup(), READ, caller);
+        checkRange("the number of offsets", request.getOffsetsCount(), ENTRIES_MAX);
+        ResetShareState.Builder reset = ResetShareState.newBuilder();
+        ResetShareGroupOffsetsResponse.Builder response = ResetShareGroupOffsetsResponse.newBuilder();
+        for (ShareStartOffset start : request.getOffsetsList()) {
+            ShareOffsetsResult.Builder result = response.addResultsBuilder();
+            try {
+                PartitionId id = readable(start.getTopic(), start.getPartition(), caller);
+                checkRange("the offset", start.getOffset(), Long.MAX_VALUE);
+                reset.addOffsets(ShareGroups.position(id, start.getOffset()));
+            } catch (FlotillaException e) {
+                result.setError(Errors.toMessage(e.error()));
+            }
+        }
+        return change(
+                caller,
+                request,
+                request.getGroup(),
+                router.toCoordinator(message(request.getGroup()).setReset(reset))
+                        .thenApply(done -> response.build()));
+    }
+
+    public CompletableFuture<DeleteShareGroupOffsetsResponse> deleteOffsets(
+            DeleteShareGroupOffsetsRequest request, CallContext caller) {
+        check(request.getGroup(), DELETE, caller);
+        checkRange("the number of topics", request.getTopicsCount(), ENTRIES_MAX);
+        Map<Integer, ByteString> topics = new TreeMap<>();
+        DeleteShareGroupOffsetsResponse.Builder response = DeleteShareGroupOffsetsResponse.newBuilder();
+        for (int i = 0; i < request.getTopicsCount(); i++) {
+            ShareOffsetsResult.Builder result = response.addResultsBuilder();
+            try {
+                topics.put(
+                        i, Ids.bytes(readable(request.getTopics(i), 0, caller).topic()));
+            } catch (FlotillaException e) {
+                result.setError(Errors.toMessage(e.error()));
+            }
+        }
+        var delete = message(request.getGroup())
+                .setDeleteTopics(DeleteShareTopics.newBuilder().addAllTopicIds(topics.values()));
+        return change(caller, request, request.getGroup(), toExisting(delete).thenApply(done -> {
+            topics.values().removeAll(Set.copyOf(done.getDeletedTopics().getTopicIdsList()));
+            topics.keySet()
+                    .forEach(i -> response.getResultsBuilder(i)
+                            .setError(Errors.toMessage(FlotillaError.notApplied(
+                                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                                    "the group has no offsets of topic '" + request.getTopics(i) + "'"))));
+            return response.build();
+        }));
+    }
+
+    public CompletableFuture<RedriveResponse> redrive(RedriveRequest request, CallContext caller) {
+        check(request.getGroup(), READ, caller);
+        checkRange("max_records", request.getMaxRecords(), PendingRedrive.RECORDS_MAX);
+        checkRange("the offset", request.getOffset(), Long.MAX_VALUE);
+        PartitionId letters = readable(request.getTopic(), request.getPartition(), caller);
+        CompletableFuture<RedriveResponse> result = stored(request.getGroup())
+                .thenCompose(stored -> new PendingRedrive(router, authorizer, caller, request, stored).start(letters));
+        return request.getDryRun() ? result : authorizer.audit().change(caller, request, result);
+    }
+
+    /** Audits a change, and tells the leaders about it. One that does not respond is fenced by its next write. */
+    private <R> CompletableFuture<R> change(
+            CallContext caller, Message request, String group, CompletableFuture<R> result) {
+        return authorizer
+                .audit()
+                .change(caller, request, result)
+                .thenCompose(response -> CompletableFutures.allAsList(image().brokers().all().stream()
+                                .filter(broker -> !broker.fenced())
+                                .map(broker -> send(
+                                                broker.brokerId(),
+                                                message(group).setUnload(UnloadShareState.getDefaultInstance()))
+                                        .exceptionally(failure -> ShareResponse.getDefaultInstance()))
+                                .toList())
+                        .thenApply(unloaded -> response));
+    }
+
+    private CompletableFuture<StoredShareGroup> stored(String group) {
+        return toExisting(describeRequest(group)).thenApply(ShareResponse::getDescribed);
+    }
+
+    /** Does not create __consumer_offsets. */
+    private CompletableFuture<ShareResponse> toExisting(ShareRequest.Builder request) {
+        return router.coordinators().topic().isEmpty() && image().revision() > 0
+                ? CompletableFuture.failedFuture(
+                        ShareErrors.notFound(request.getGroup()).exception())
+                : router.toCoordinator(request);
+    }
+
+    private CompletableFuture<ShareResponse> send(int broker, ShareRequest.Builder request) {
+        return router.peers().call(broker, request, ShareRouter.TIMEOUT_MS);
+    }
+
+    private void check(String group, AclOperation operation, CallContext caller) {
+        authorizer.require(caller, operation, Resource.group(group));
+        reject(GroupRequestValidation.group(group).or(() -> ShareErrors.checkFeatureLevel(image().featureLevel())));
+    }
+
+    /** Throws unless the partition exists, and the caller may read it. */
+    private PartitionId readable(String name, int partition, CallContext caller) {
+        authorizer.require(caller, READ, Resource.topic(name));
+        return image().topics()
+                .named(name)
+                .filter(topic -> topic.partition(partition).isPresent())
+                .map(topic -> new PartitionId(topic.id(), partition))
+                .orElseThrow(() -> FlotillaError.notApplied(
+                                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                                TopicName.validate(name)
+                                        .orElse("topic '" + name + "' does not exist, or has no partition "
+                                                + partition))
+                        .exception());
+    }
+
+    private static void checkRange(String what, long value, long max) {
+        if (value < 0 || value > max) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.INVALID_REQUEST,
+                            what + " is " + value + "; it must be " + (value < 0 ? "at least 0" : "at most " + max))
+                    .exception();
+        }
+    }
+
+    private static void reject(Optional<FlotillaError> error) {
+        if (error.isPresent()) {
+            throw error.get().exception();
+        }
+    }
+
+    private static FlotillaError error(Throwable failure) {
+        return StatusErrors.ofFailure(CallbackFuture.cause(failure));
+    }
+
+    private static ShareRequest.Builder describeRequest(String group) {
+        return message(group).setDescribe(DescribeShareGroupRequest.getDefaultInstance());
+    }
+
+    private static ShareRequest.Builder message(String group) {
+        return ShareRequest.newBuilder().setGroup(group);
+    }
+
+    private MetadataImage image() {
+        return router.image().get();
+    }
+}

@@ -1,0 +1,43 @@
+package io.flotilla.client;
+
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+
+/**
+ * A share group's members and stored state.
+ *
+ * @param partitions those that the group has read or was reset on
+ */
+public record ShareGroupDescription(
+        String group,
+        ConsumerGroupDescription.Coordinator coordinator,
+        List<Member> members,
+        SortedMap<TopicPartition, Partition> partitions) {
+
+    /** A Kafka share consumer. Other consumers do not join the group. */
+    public record Member(String memberId, String clientId, String host, List<String> topics) {}
+
+    /**
+     * The counts are of records. The last four start at the last reset.
+     *
+     * @param startOffset every record below it is finished
+     * @param depth the unfinished records, including those not yet delivered; empty if the leader did not respond
+     * @param oldestAgeMs since the oldest of them was appended or became due; empty if the leader did not respond
+     * @param waiting delayed, or backing off before a retry
+     * @param deadLettering failed, and not yet written to the dead-letter topic
+     * @param dropped failed while the group had no dead-letter topic
+     * @param lost deleted from the log before they were finished
+     */
+    public record Partition(
+            long startOffset,
+            OptionalLong depth,
+            OptionalLong oldestAgeMs,
+            int locked,
+            int waiting,
+            int deadLettering,
+            long redelivered,
+            long deadLettered,
+            long dropped,
+            long lost) {}
+}
