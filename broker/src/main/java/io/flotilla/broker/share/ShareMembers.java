@@ -1,6 +1,5 @@
 package io.flotilla.broker.share;
 
-import com.google.common.math.IntMath;
 import io.flotilla.broker.group.GroupQuota;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -153,7 +152,7 @@ public final class ShareMembers {
         return new ShareMember(
                 group,
                 heartbeat.member(),
-                changed ? IntMath.saturatedAdd(groupEpoch, 1) : known,
+                changed ? (int) Math.min(Integer.MAX_VALUE, groupEpoch + 1L) : known,
                 changed || old == null ? known : old.previousEpoch(),
                 heartbeat.rack() == null && old != null ? old.rack() : heartbeat.rack(),
                 heartbeat.clientId(),

@@ -7,8 +7,8 @@ import static io.flotilla.model.image.ValidValues.oneOf;
 
 import io.flotilla.model.id.TopicName;
 import java.nio.charset.StandardCharsets;
+import java.time.DateTimeException;
 import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -224,7 +224,7 @@ public enum GroupConfigKey {
             try {
                 return value.startsWith(prefix)
                         && Duration.parse(value.substring(prefix.length())).toMillis() >= 0;
-            } catch (DateTimeParseException | ArithmeticException e) {
+            } catch (DateTimeException | ArithmeticException e) {
                 return false;
             }
         }

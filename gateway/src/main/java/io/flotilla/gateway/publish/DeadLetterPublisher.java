@@ -1,8 +1,7 @@
-package io.flotilla.gateway.queue;
+package io.flotilla.gateway.publish;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.queue.DeadLetterSink;
-import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
