@@ -53,6 +53,7 @@ class DocumentationTest {
                 "examples/README.md",
                 "docs/start/installation.md",
                 "docs/develop/consumer-groups.md",
+                "docs/develop/queues.md",
                 "docs/develop/transactions.md",
                 "docs/start/migrating-from-kafka.md",
                 "docs/operate/monitoring.md",
