@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Sets up the examples with the commands of examples/README.md, then lints and type-checks them and the test clients in
-# testing/system-tests/src/test/clients. StubLanguagesTest and Kafka*ProgramsTest run them afterwards.
+# testing/system-tests/src/test/clients. StubLanguagesTest, QueueExamplesTest and Kafka*ProgramsTest run them.
 #
 # Usage: check-examples.sh
 #

@@ -55,6 +55,7 @@ class QueueTest {
     static final FlotillaCluster CLUSTER = FlotillaCluster.inProcess()
             .withConfig("offsets.topic.num.partitions", "1")
             .withConfig("transaction.state.log.num.partitions", "1")
+            .withConfig("share.partitions.max.bytes", "50000000")
             .withConfig("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
             .withConfig("allow.everyone.if.no.acl.found", "true");
 
@@ -368,6 +369,8 @@ class QueueTest {
         awaitMetric(queue, "locked", 3);
         assertThat(Scrape.of(CLUSTER.httpAddress(1)).value("flotilla_share_partitions_bytes"))
                 .isPositive();
+        assertThat(Scrape.of(CLUSTER.httpAddress(1)).value("flotilla_share_partitions_limit_bytes"))
+                .isEqualTo(50_000_000);
         queue.acknowledge(ACKNOWLEDGE_TYPE_REJECT, held.get(0));
         queue.acknowledge(ACKNOWLEDGE_TYPE_ACCEPT, held.subList(1, 3));
         awaitMetric(queue, "dropped_total", 1);

@@ -17,7 +17,6 @@ import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Repository;
-import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.system.support.TcpProxy;
 import io.flotilla.system.support.TestCluster;
@@ -63,9 +62,7 @@ class StubLanguagesTest {
             "grpcurl",
             "grpcurl -version",
             "curl",
-            "curl --version",
-            "jq",
-            "jq --version");
+            "curl --version");
     private static final int PARTITIONS = 6;
     private static final int RECORDS = 100_000;
     private static final int QUARTER = RECORDS / 4;
@@ -126,46 +123,6 @@ class StubLanguagesTest {
         assertFails(commands.get(0), notFound);
         CLUSTER.createTopic(tool, 3, 3);
         assertThat(run(commands.get(0))).containsIgnoringWhitespaces("\"value\":\"" + value + "\"");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"python, python, NOT_FOUND", "curl, jq, UNKNOWN_TOPIC"})
-    void exampleWorkersRunEachJobOnceAndAcceptIt(String directory, String tool, String notFound) throws IOException {
-        require(tool);
-        String name = directory + "-jobs";
-        String command = readmeCommands(directory).stream()
-                .filter(line -> line.contains("worker"))
-                .findFirst()
-                .orElseThrow()
-                .replace(directory + " workers", name + " " + name);
-        assertThat(Files.readAllLines(Repository.ROOT.resolve(command.replaceAll(".*(examples/\\S+).*", "$1"))))
-                .hasSizeLessThanOrEqualTo(20);
-        assertFails(command, notFound);
-        CLUSTER.createTopic(name, 3, 3);
-        List<ClientProcess> workers = List.of(start(command), start(command));
-        PublishRequest.Builder jobs = PublishRequest.newBuilder().setTopic(name);
-        IntStream.range(0, 12)
-                .forEach(n ->
-                        jobs.addRecordsBuilder().setPartition(n % 3).setValue(ByteString.copyFromUtf8("job-" + n)));
-
-        try (var client = new StubClient(CLUSTER.client(2))) {
-            assertThat(client.streams().publish(jobs.build()).hasError()).isFalse();
-        }
-
-        Await.until("all jobs are accepted", TIMEOUT, () -> {
-            workers.forEach(ClientProcess::assertRunning);
-            return workers.stream().mapToInt(worker -> worker.output().size()).sum() >= 12
-                    && IntStream.rangeClosed(1, 3)
-                            .mapToObj(id -> Scrape.of(CLUSTER.http(id)))
-                            .anyMatch(scrape -> IntStream.range(0, 3)
-                                    .mapToObj(partition -> QueueClient.series("depth", name, partition))
-                                    .allMatch(depth -> scrape.has(depth) && scrape.value(depth) == 0));
-        });
-        assertThat(workers.stream().flatMap(worker -> worker.output().stream()))
-                .containsExactlyInAnyOrderElementsOf(IntStream.range(0, 12)
-                        .mapToObj(n -> "job-" + n + " attempt 1")
-                        .toList());
-        assertThat(workers).allSatisfy(worker -> assertThat(worker.errors()).isEmpty());
     }
 
     @Test
