@@ -87,6 +87,7 @@ public final class LateCalls {
                                             next.startCall(new LateCall<>(call, never -> {}), headers);
                                     again.onMessage(request);
                                     again.onHalfClose();
+                                    again.onComplete(); // its response is dropped
                                 });
                             }
                         }
