@@ -76,8 +76,11 @@ final class ErrorReference {
                     INVALID_REPLICA_ASSIGNMENT,
                     INVALID_CONFIG,
                     INVALID_REGULAR_EXPRESSION -> "Correct the value that the message names";
-            case STALE_BROKER_EPOCH, INVALID_UPDATE_VERSION, DUPLICATE_BROKER_REGISTRATION, INELIGIBLE_REPLICA ->
-                "Between nodes only";
+            case STALE_BROKER_EPOCH,
+                    INVALID_UPDATE_VERSION,
+                    DUPLICATE_BROKER_REGISTRATION,
+                    INELIGIBLE_REPLICA,
+                    FENCED_STATE_EPOCH -> "Between nodes only";
             default -> transactionRemedy(code);
         };
     }
@@ -97,6 +100,7 @@ final class ErrorReference {
             case UNSTABLE_OFFSET_COMMIT -> "An open transaction holds one of the offsets";
             case TRANSACTIONAL_ID_NOT_FOUND -> "The transactional id was never used, or has expired";
             case TRANSACTION_ABORTABLE -> "Abort the transaction, then begin another";
+            case INVALID_RECORD_STATE -> "The receipt's lock has ended. Another delivery may have the record";
             default -> groupOrAdminRemedy(code);
         };
     }
