@@ -339,9 +339,8 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     /** Returns the outstanding records, and closes the stream once nothing is in flight. Locks that remain expire. */
     private void finish(ReceiveRequest current, long now) {
         if ((cancelled || failure != null) && config().orderedByKey()) {
-            locked
-                    .clear(); // the consumer may still be processing them, so their keys stay blocked until the locks
-                              // expire
+            // The consumer may still be processing them, so their keys stay blocked until the locks expire.
+            locked.clear();
         }
         if (!locked.isEmpty()) {
             CallContext broker = broker(now + RELEASE_TIMEOUT_NANOS);
