@@ -5,8 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclFilter;
+import io.flotilla.proto.v1.DescribeAclsRequest;
+import io.flotilla.proto.v1.SecurityServiceGrpc;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -133,7 +138,8 @@ class KafkaAdminTest {
         admin.createAcls(acls).all().get();
 
         assertThat(admin.describeAcls(AclBindingFilter.ANY).values().get()).containsExactlyInAnyOrderElementsOf(acls);
-        assertThat(NODES.admin().security().describeAcls(AclFilter.ANY))
+        assertThat(NODES.admin().security().describeAcls(AclFilter.ANY)).hasSameSizeAs(acls);
+        assertThat(aclsOfAReleasedGrpcClient())
                 .as("released gRPC clients fail on an unknown resource type")
                 .hasSize(1);
         assertThat(admin.deleteAcls(acls.stream().map(AclBinding::toFilter).toList())
@@ -154,11 +160,24 @@ class KafkaAdminTest {
         admin.createAcls(acls).all().get();
 
         assertThat(admin.describeAcls(AclBindingFilter.ANY).values().get()).containsExactlyInAnyOrderElementsOf(acls);
-        assertThat(NODES.admin().security().describeAcls(AclFilter.ANY)).isEmpty();
+        assertThat(aclsOfAReleasedGrpcClient()).isEmpty();
         assertThat(admin.deleteAcls(acls.stream().map(AclBinding::toFilter).toList())
                         .all()
                         .get())
                 .containsExactlyInAnyOrderElementsOf(acls);
+    }
+
+    /** Describes all ACLs without include_transactional_ids. */
+    private static List<?> aclsOfAReleasedGrpcClient() {
+        ManagedChannel channel = Grpc.newChannelBuilder(NODES.address(1), InsecureChannelCredentials.create())
+                .build();
+        try {
+            return SecurityServiceGrpc.newBlockingStub(channel)
+                    .describeAcls(DescribeAclsRequest.getDefaultInstance())
+                    .getAclsList();
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     private static AclBinding allow(ResourceType type, String name, AclOperation operation) {
