@@ -24,7 +24,7 @@
 #   queues            measure and print the queue table, as "table" does (default FILE: bench/target/queues.jsonl).
 #                     PART is flotilla, flotilla-kafka-client, kafka, rabbitmq or heap (default: all). micromamba
 #                     installs RabbitMQ in bench/target/rabbitmq; without it, RabbitMQ is skipped. Defaults: 3 rounds
-#                     (at most 100) of 3 s (60) after 20 s (300) of warm-up, 6 consumers (100), a prefetch of 500
+#                     (at most 100) of 3 s (60) after 60 s (300) of warm-up, 6 consumers (100), a prefetch of 500
 #                     (2000), and for heap a backlog of 10000000 records (100000 to 1000000000)
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
 #   --base-port PORT  first of 200 ports used by the nodes (default 29000)

@@ -71,8 +71,8 @@ public final class QueuesCommand implements Callable<Integer> {
     @Option(names = "--rounds", description = "measured rounds of each system (default 3)")
     private int rounds = 3;
 
-    @Option(names = "--warm-up", description = "seconds of filling and draining per system and client (default 20)")
-    private int warmUp = 20;
+    @Option(names = "--warm-up", description = "seconds of filling and draining per system and client (default 60)")
+    private int warmUp = 60;
 
     @Option(names = "--duration", description = "seconds that a backlog should take to drain (default 3)")
     private int duration = 3;

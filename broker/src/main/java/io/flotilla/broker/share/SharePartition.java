@@ -214,7 +214,8 @@ public final class SharePartition {
         List<Acquisition.Delivery> acquired = new ArrayList<>();
         long bytes = 0;
         long batchOffset = -1;
-        boolean ordered = false;
+        long sinceMs = 0;
+boolean ordered = false;
         boolean alone = false;
         while (!alone && acquirable(readableEnd) > 0) {
             ShareRecord record = records.deliverable.first();
@@ -236,9 +237,10 @@ public final class SharePartition {
             acquired.add(new Acquisition.Delivery(record.offset, record.deliveries, record.sizeBytes));
             bytes += record.sizeBytes;
             batchOffset = record.batchOffset;
-            ordered |= record.isOrdered();
+            sinceMs = record.sinceMs;
+ordered |= record.isOrdered();
         }
-        return new Acquisition(lockId, acquired, ordered);
+        return new Acquisition(lockId, acquired, ordered, sinceMs);
     }
 
     private int lockMs(AcquireParams params) {

@@ -34,7 +34,10 @@ final class UnfinishedRecords {
 
     private final Map<Long, KeyQueue> keys = new LinkedHashMap<>();
 
-    private static final class KeyQueue {
+    /** Saves a lookup for each record of a run. It is in {@link #changedPages}, unless that has been cleared. */
+private long lastChangedPage = -1;
+
+private static final class KeyQueue {
         final NavigableSet<ShareRecord> records = new TreeSet<>(BY_OFFSET);
 
         /** A redriven record can precede a locked one, and must then wait for it. */
@@ -80,7 +83,11 @@ final class UnfinishedRecords {
     }
 
     void onChanged(long offset) {
-        changedPages.add(offset / SharePages.OFFSETS);
+        long page = offset / SharePages.OFFSETS;
+if (page != lastChangedPage || changedPages.isEmpty()) {
+lastChangedPage = page;
+changedPages.add(page);
+}
     }
 
     private @Nullable KeyQueue leave(ShareRecord record) {

@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import io.flotilla.gateway.queue.LeaderRanking;
 
 /**
  * A ReceiveStream. It has one Receive in flight while fewer than {@code prefetch} records are outstanding, and any
@@ -58,6 +59,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private static final int UNREAD_CONFIRMATIONS_MAX = 10_000;
 
     private final QueueApi queues;
+private final LeaderRanking ranking = new LeaderRanking();
 
     /** The receipts of outstanding records, and when their processing timeouts started, oldest first. */
     private final Map<String, Long> locked = new LinkedHashMap<>();
@@ -251,7 +253,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 && receiveFailure == null
                 && unresolvedTopics == 0) {
             receiving = queues.receiveForStream(
-                    current.toBuilder().setMaxRecords(room).build(), caller);
+                    current.toBuilder().setMaxRecords(room).build(), ranking, caller);
             var unused = receiving.whenComplete((response, error) -> execute(() -> {
                 receiving = null;
                 if (error == null) {

@@ -40,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /**
  * One Receive request. In a round, it asks the leaders of each topic in turn. If none has records, it waits at the
@@ -69,7 +70,8 @@ final class PendingReceive {
     private final GatewayContext context;
     private final ShareRouter router;
     private final Map<Integer, Long> slowUntilNanos;
-    private final ReceiveRequest request;
+    private final LeaderRanking ranking;
+private final ReceiveRequest request;
     private final CallContext caller;
     private final Runnable checkGroup;
     private final long waitEndNanos;
@@ -109,13 +111,14 @@ final class PendingReceive {
             GatewayContext context,
             ShareRouter router,
             Map<Integer, Long> slowUntilNanos,
-            ReceiveRequest request,
+            LeaderRanking ranking, ReceiveRequest request,
             CallContext caller,
             Runnable checkGroup) {
         this.context = context;
         this.router = router;
         this.slowUntilNanos = slowUntilNanos;
-        this.request = request;
+        this.ranking = ranking;
+this.request = request;
         this.checkGroup = checkGroup;
         long nowNanos = context.clock().nanos();
         long waitNanos = TimeUnit.MILLISECONDS.toNanos(request.getWaitMs());
@@ -147,13 +150,14 @@ final class PendingReceive {
         error = null;
         empty.clear();
         untried.clear();
+long nowNanos = context.clock().nanos();
         for (String topic : new LinkedHashSet<>(request.getTopicsList())) {
             List<Target> leaders = leaders(topic);
             Collections.rotate(leaders, -Math.floorMod(rotation, leaders.size()));
-            ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.broker() != broker)));
+            ranking.sort(leaders, Target::broker, nowNanos);
+ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.broker() != broker)));
             untried.addAll(leaders);
         }
-        long nowNanos = context.clock().nanos();
         Map<Integer, Long> slow = Map.copyOf(slowUntilNanos); // other loops change it
         untried.sort(Comparator.comparing(target -> slow.getOrDefault(target.broker(), nowNanos) > nowNanos));
         rotation++;
@@ -253,6 +257,7 @@ final class PendingReceive {
 
     private void onAcquired(Target target, AcquiredRecords acquired) {
         slowUntilNanos.remove(target.broker());
+ranking.onResponse(target.broker(), isLocal(target.broker()), acquired.getRecordsCount() >= Math.max(1, request.getMaxRecords()), acquired.getSinceMs(), context.clock().nanos());
         if (acquired.getRecordsCount() > 0) {
             if (!result.complete(ReceiveResponse.newBuilder()
                     .addAllRecords(acquired.getRecordsList())
@@ -272,7 +277,11 @@ final class PendingReceive {
         }
     }
 
-    /** @param records all of one partition */
+    private boolean isLocal(int broker) {
+return context.image().get().brokers().internalEndpoint(broker).equals(Optional.of(context.self()));
+}
+
+/** @param records all of one partition */
     private void undo(List<ReceivedRecord> records) {
         List<Receipt> receipts = records.stream()
                 .map(record -> Receipt.decode(record.getReceipt()).orElseThrow())
