@@ -55,6 +55,9 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     private static final int HEADER_OVERHEAD_BYTES = 8;
 
+    /** A guess of what batch headers add to a record in the log. If it is too low, another read follows. */
+    private static final int BATCH_OVERHEAD_BYTES = 16;
+
     /** @param end the offset after the scanned ones */
     public record Scan(List<ScannedRecord> records, long end, int leaderEpoch) {}
 
@@ -203,7 +206,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         var collector = new Collector(offsets, RECORD_OVERHEAD_BYTES + topic.length(), bytesMax);
         while (collector.wanted() != Long.MAX_VALUE) {
             long sliceBytes =
-                    Math.min(SLICE_BYTES_MAX, (long) collector.consecutive() * (expectedBytes + RECORD_OVERHEAD_BYTES));
+                    Math.min(SLICE_BYTES_MAX, (long) collector.consecutive() * (expectedBytes + BATCH_OVERHEAD_BYTES));
             for (Batch next : batches(collector.wanted(), (int) sliceBytes)) {
                 BatchView batch = next.view();
                 if (next.visible() && collector.wanted() < batch.nextOffset()) {

@@ -215,7 +215,7 @@ public final class SharePartition {
         long bytes = 0;
         long batchOffset = -1;
         long sinceMs = 0;
-boolean ordered = false;
+        boolean ordered = false;
         boolean alone = false;
         while (!alone && acquirable(readableEnd) > 0) {
             ShareRecord record = records.deliverable.first();
@@ -238,7 +238,7 @@ boolean ordered = false;
             bytes += record.sizeBytes;
             batchOffset = record.batchOffset;
             sinceMs = record.sinceMs;
-ordered |= record.isOrdered();
+            ordered |= record.isOrdered();
         }
         return new Acquisition(lockId, acquired, ordered, sinceMs);
     }

@@ -35,9 +35,9 @@ final class UnfinishedRecords {
     private final Map<Long, KeyQueue> keys = new LinkedHashMap<>();
 
     /** Saves a lookup for each record of a run. It is in {@link #changedPages}, unless that has been cleared. */
-private long lastChangedPage = -1;
+    private long lastChangedPage = -1;
 
-private static final class KeyQueue {
+    private static final class KeyQueue {
         final NavigableSet<ShareRecord> records = new TreeSet<>(BY_OFFSET);
 
         /** A redriven record can precede a locked one, and must then wait for it. */
@@ -84,10 +84,10 @@ private static final class KeyQueue {
 
     void onChanged(long offset) {
         long page = offset / SharePages.OFFSETS;
-if (page != lastChangedPage || changedPages.isEmpty()) {
-lastChangedPage = page;
-changedPages.add(page);
-}
+        if (page != lastChangedPage || changedPages.isEmpty()) {
+            lastChangedPage = page;
+            changedPages.add(page);
+        }
     }
 
     private @Nullable KeyQueue leave(ShareRecord record) {

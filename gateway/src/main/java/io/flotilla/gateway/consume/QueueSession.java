@@ -3,6 +3,7 @@ package io.flotilla.gateway.consume;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.queue.LeaderRanking;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -31,7 +32,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import io.flotilla.gateway.queue.LeaderRanking;
 
 /**
  * A ReceiveStream. It has one Receive in flight while fewer than {@code prefetch} records are outstanding, and any
@@ -59,7 +59,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private static final int UNREAD_CONFIRMATIONS_MAX = 10_000;
 
     private final QueueApi queues;
-private final LeaderRanking ranking = new LeaderRanking();
+    private final LeaderRanking ranking = new LeaderRanking();
 
     /** The receipts of outstanding records, and when their processing timeouts started, oldest first. */
     private final Map<String, Long> locked = new LinkedHashMap<>();

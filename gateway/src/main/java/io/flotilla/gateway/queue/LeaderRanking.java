@@ -3,9 +3,9 @@ package io.flotilla.gateway.queue;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
-import java.util.TreeMap;
 
 /**
  * Decides which leader a stream asks first while there is a backlog: the one with the oldest records, with a head start

@@ -32,6 +32,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
@@ -40,7 +41,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 
 /**
  * One Receive request. In a round, it asks the leaders of each topic in turn. If none has records, it waits at the
@@ -71,7 +71,7 @@ final class PendingReceive {
     private final ShareRouter router;
     private final Map<Integer, Long> slowUntilNanos;
     private final LeaderRanking ranking;
-private final ReceiveRequest request;
+    private final ReceiveRequest request;
     private final CallContext caller;
     private final Runnable checkGroup;
     private final long waitEndNanos;
@@ -111,14 +111,15 @@ private final ReceiveRequest request;
             GatewayContext context,
             ShareRouter router,
             Map<Integer, Long> slowUntilNanos,
-            LeaderRanking ranking, ReceiveRequest request,
+            LeaderRanking ranking,
+            ReceiveRequest request,
             CallContext caller,
             Runnable checkGroup) {
         this.context = context;
         this.router = router;
         this.slowUntilNanos = slowUntilNanos;
         this.ranking = ranking;
-this.request = request;
+        this.request = request;
         this.checkGroup = checkGroup;
         long nowNanos = context.clock().nanos();
         long waitNanos = TimeUnit.MILLISECONDS.toNanos(request.getWaitMs());
@@ -150,12 +151,12 @@ this.request = request;
         error = null;
         empty.clear();
         untried.clear();
-long nowNanos = context.clock().nanos();
+        long nowNanos = context.clock().nanos();
         for (String topic : new LinkedHashSet<>(request.getTopicsList())) {
             List<Target> leaders = leaders(topic);
             Collections.rotate(leaders, -Math.floorMod(rotation, leaders.size()));
             ranking.sort(leaders, Target::broker, nowNanos);
-ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.broker() != broker)));
+            ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.broker() != broker)));
             untried.addAll(leaders);
         }
         Map<Integer, Long> slow = Map.copyOf(slowUntilNanos); // other loops change it
@@ -257,7 +258,12 @@ ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.bro
 
     private void onAcquired(Target target, AcquiredRecords acquired) {
         slowUntilNanos.remove(target.broker());
-ranking.onResponse(target.broker(), isLocal(target.broker()), acquired.getRecordsCount() >= Math.max(1, request.getMaxRecords()), acquired.getSinceMs(), context.clock().nanos());
+        ranking.onResponse(
+                target.broker(),
+                isLocal(target.broker()),
+                acquired.getRecordsCount() >= Math.max(1, request.getMaxRecords()),
+                acquired.getSinceMs(),
+                context.clock().nanos());
         if (acquired.getRecordsCount() > 0) {
             if (!result.complete(ReceiveResponse.newBuilder()
                     .addAllRecords(acquired.getRecordsList())
@@ -278,10 +284,10 @@ ranking.onResponse(target.broker(), isLocal(target.broker()), acquired.getRecord
     }
 
     private boolean isLocal(int broker) {
-return context.image().get().brokers().internalEndpoint(broker).equals(Optional.of(context.self()));
-}
+        return context.image().get().brokers().internalEndpoint(broker).equals(Optional.of(context.self()));
+    }
 
-/** @param records all of one partition */
+    /** @param records all of one partition */
     private void undo(List<ReceivedRecord> records) {
         List<Receipt> receipts = records.stream()
                 .map(record -> Receipt.decode(record.getReceipt()).orElseThrow())

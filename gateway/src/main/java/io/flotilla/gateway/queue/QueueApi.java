@@ -89,13 +89,24 @@ public final class QueueApi {
                     .orElse(1);
             bytes += (long) PARTITION_BYTES * partitions;
         }
-        return charged(receives, bytes, "Receive requests may use 1/4", () -> receiveForStream(request, new LeaderRanking(), caller));
+        return charged(
+                receives,
+                bytes,
+                "Receive requests may use 1/4",
+                () -> receiveForStream(request, new LeaderRanking(), caller));
     }
 
     /** As {@link #receive}, for a stream, which has {@link #check checked} the request and reserved its memory. */
-    public CompletableFuture<ReceiveResponse> receiveForStream(ReceiveRequest request, LeaderRanking ranking, CallContext caller) {
+    public CompletableFuture<ReceiveResponse> receiveForStream(
+            ReceiveRequest request, LeaderRanking ranking, CallContext caller) {
         return new PendingReceive(
-                        context, router, slowUntilNanos, ranking, request, caller, () -> checkGroup(request.getGroup(), caller))
+                        context,
+                        router,
+                        slowUntilNanos,
+                        ranking,
+                        request,
+                        caller,
+                        () -> checkGroup(request.getGroup(), caller))
                 .start(calls.getAndIncrement());
     }
 

@@ -148,7 +148,8 @@ final class RecordDelivery {
 
     private AcquiredRecords.Builder records(AcquireResult.Locked locked, List<Long> offsets, ShareLogReader.Read read) {
         Acquisition acquisition = locked.acquisition();
-AcquiredRecords.Builder records = AcquiredRecords.newBuilder().setFound(true).setSinceMs(acquisition.sinceMs());
+        AcquiredRecords.Builder records =
+                AcquiredRecords.newBuilder().setFound(true).setSinceMs(acquisition.sinceMs());
         int groupHash = Receipt.hash(group);
         for (ConsumedRecord.Builder record : read.records()) {
             records.addRecords(ReceivedRecord.newBuilder()
