@@ -278,6 +278,60 @@ paths:
         default:
           description: Some or all acknowledgements failed. Has error, and results unless rejected as a whole.
           content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeResponse"}}}
+  /v1/kv/entry:
+    parameters:
+      - {name: key, in: query, required: true, description: A key of the key-value store., schema: {type: string}}
+    get:
+      operationId: getKey
+      summary: Read a key
+      parameters: [{$ref: "#/components/parameters/valueEncoding"}]
+      responses:
+        "200":
+          description: The key, and the store's revision.
+          content: {application/json: {schema: {$ref: "#/components/schemas/KeyValue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: putKey
+      summary: Create or replace a key
+      parameters: [{$ref: "#/components/parameters/ifRevision"}, {$ref: "#/components/parameters/valueEncoding"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              description: One of the two, with at most 256 KiB.
+              properties: {value: {type: string}, value_base64: {type: string}}
+            example: {value: "on"}
+      responses:
+        "200":
+          description: The change is durable.
+          content: {application/json: {schema: {$ref: "#/components/schemas/KeyChange"}}}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteKey
+      summary: Delete a key, if it exists
+      parameters: [{$ref: "#/components/parameters/ifRevision"}]
+      responses:
+        "200":
+          description: The change is durable.
+          content: {application/json: {schema: {$ref: "#/components/schemas/KeyChange"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/kv/entries:
+    get:
+      operationId: listKeys
+      summary: List the keys with a prefix, a page at a time
+      parameters:
+        - {name: prefix, in: query, schema: {type: string, default: ""}}
+        - {name: start_after, in: query, description: The last key of the previous page., schema: {type: string}}
+        - {name: revision, in: query, description: The revision of the first page., schema: {type: integer, format: int64}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+        - {$ref: "#/components/parameters/valueEncoding"}
+      responses:
+        "200":
+          description: The keys that the caller may read, in order.
+          content: {application/json: {schema: {$ref: "#/components/schemas/KeyPage"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/cluster/log-dirs:
     get:
       operationId: describeLogDirs
@@ -320,6 +374,16 @@ components:
     token: {type: http, scheme: bearer, bearerFormat: JWT}
   parameters:
     topic: {name: topic, in: path, required: true, schema: {type: string}}
+    ifRevision:
+      name: if_revision
+      in: query
+      description: Fails with 412 unless the key has this mod_revision; 0 means that it does not exist.
+      schema: {type: integer, format: int64}
+    valueEncoding:
+      name: encoding
+      in: query
+      description: With base64, value is base64 instead of text.
+      schema: {type: string, enum: [text, base64], default: text}
   responses:
     Failure:
       description: >-
@@ -336,6 +400,31 @@ components:
             properties:
               error: {$ref: "#/components/schemas/Error"}
   schemas:
+    KeyValue:
+      type: object
+      required: [key, create_revision, mod_revision, lease, lock]
+      properties:
+        key: {type: string}
+        value: {type: string}
+        value_base64: {type: string, description: Replaces value if that is not text.}
+        create_revision: {type: integer, format: int64}
+        mod_revision: {type: integer, format: int64}
+        lease: {type: integer, format: int64, description: 0 for none.}
+        lock: {type: boolean, description: Whether the key is a place in a lock's queue.}
+        revision: {type: integer, format: int64, description: The store's revision. Omitted in a listing.}
+    KeyPage:
+      type: object
+      required: [entries, revision, more]
+      properties:
+        entries: {type: array, items: {$ref: "#/components/schemas/KeyValue"}}
+        revision: {type: integer, format: int64}
+        more: {type: boolean}
+    KeyChange:
+      type: object
+      required: [revision, existed]
+      properties:
+        revision: {type: integer, format: int64}
+        existed: {type: boolean, description: Whether the key existed before.}
     Error:
       type: object
       required: [reason, code, message, outcome]

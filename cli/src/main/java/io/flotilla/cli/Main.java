@@ -11,6 +11,7 @@ import io.flotilla.cli.console.ConsoleConsumerCommand;
 import io.flotilla.cli.console.ConsoleProducerCommand;
 import io.flotilla.cli.group.ConsumerGroupsCommand;
 import io.flotilla.cli.group.ShareGroupsCommand;
+import io.flotilla.cli.kv.KvCommand;
 import io.flotilla.cli.node.ConfigCommand;
 import io.flotilla.cli.node.DumpLogCommand;
 import io.flotilla.cli.node.ServerCommand;
@@ -51,6 +52,7 @@ import picocli.CommandLine.HelpCommand;
             ConsumerGroupsCommand.class,
             ShareGroupsCommand.class,
             TransactionsCommand.class,
+            KvCommand.class,
             GetOffsetsCommand.class,
             ProducerPerfTestCommand.class,
             ConsumerPerfTestCommand.class,

@@ -81,6 +81,16 @@ final class ErrorReference {
                     DUPLICATE_BROKER_REGISTRATION,
                     INELIGIBLE_REPLICA,
                     FENCED_STATE_EPOCH -> "Between nodes only";
+            default -> kvRemedy(code);
+        };
+    }
+
+    private static String kvRemedy(ErrorCode code) {
+        return switch (code) {
+            case KEY_AUTHORIZATION_FAILED -> "No ACL allows it on the key, or the lease belongs to another principal";
+            case LEASE_NOT_FOUND -> "The lease has ended, and its keys and locks with it. Grant a new one";
+            case REVISION_COMPACTED -> "The store's history no longer reaches that revision. Read the current keys";
+            case STORE_FULL -> "Delete keys or revoke leases; the message names the [limit](../develop/kv.md#limits)";
             default -> transactionRemedy(code);
         };
     }

@@ -234,6 +234,15 @@ public final class Producer implements AutoCloseable {
     }
 
     /**
+     * As {@link #initTransactions()}, for the holder of a lock. Fails with PRODUCER_FENCED if the lock is no longer
+     * held, or a later holder has initialized the {@code transactional.id}. So a deposed leader cannot fence its
+     * successor.
+     */
+    public void initTransactions(KvLock lock) {
+        await("initTransactions", manager -> manager.init(lock.message()));
+    }
+
+    /**
      * Opens a transaction. Sends no request: {@code transaction.timeout.ms} runs from its first write.
      *
      * @throws IllegalStateException before {@link #initTransactions}, or if a transaction is open

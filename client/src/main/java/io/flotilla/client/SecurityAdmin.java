@@ -54,6 +54,7 @@ public final class SecurityAdmin {
     public List<Acl> describeAcls(AclFilter filter) {
         var request = DescribeAclsRequest.newBuilder()
                 .setFilter(SecurityMessages.toMessage(filter))
+                .setIncludeKeys(true)
                 .setIncludeTransactionalIds(true)
                 .setMinRevision(revision.get());
         return calls.call(SecurityServiceGrpc.getDescribeAclsMethod(), request.build()).getAclsList().stream()
@@ -63,8 +64,10 @@ public final class SecurityAdmin {
 
     /** Returns the ACLs that were removed. */
     public List<Acl> deleteAcls(Collection<AclFilter> filters) {
-        var request =
-                DeleteAclsRequest.newBuilder().setIncludeTransactionalIds(true).setRequestId(requestId());
+        var request = DeleteAclsRequest.newBuilder()
+                .setIncludeKeys(true)
+                .setIncludeTransactionalIds(true)
+                .setRequestId(requestId());
         filters.forEach(filter -> request.addFilters(SecurityMessages.toMessage(filter)));
         DeleteAclsResponse response = calls.call(SecurityServiceGrpc.getDeleteAclsMethod(), request.build());
         observeRevision(response.getRevision());

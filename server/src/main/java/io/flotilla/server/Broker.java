@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.api.InternalTopicCreator;
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.api.group.GroupApi;
@@ -50,6 +51,7 @@ public final class Broker {
     final ReplicaEngine engine;
     final GroupEngine groups;
     final TransactionEngine transactions;
+    final KvEngine kv;
     final WatchManager watch;
     final BrokerServices services;
     private final BrokerContext base;
@@ -76,6 +78,7 @@ public final class Broker {
         this.transactions = new TransactionEngine(base, this::transactionService);
         this.engine = new ReplicaEngine(base, logs, mover, rpc, transactions.client);
         this.groups = new GroupEngine(base, groupSettings, transactions.client);
+        this.kv = new KvEngine(base, this::kvTopic);
         this.watch = new WatchManager(base.ports.metadataLoop(), this::controllerId);
         StaticConfigs statics = new StaticConfigs(config);
         this.peerClocks = new PeerClockPoller(
@@ -86,12 +89,15 @@ public final class Broker {
                         engine.replicas(),
                         groups.listener(),
                         transactions.listener(),
+                        kv.store,
                         base.image,
+                        kv.router,
                         watch,
                         base.incarnation,
                         statics,
                         groups.offsetsTopicGrower(),
                         transactions.stateTopicGrower(),
+                        kv.topicGrower(),
                         peerClocks),
                 statics.forBroker());
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
@@ -113,7 +119,7 @@ public final class Broker {
                 applied,
                 new Feed(lifecycle, onFatal));
         base.security.follow(this::currentImage);
-        this.services = new BrokerServices(base, engine, groups, transactions, applied, watch, rpc);
+        this.services = new BrokerServices(base, engine, groups, transactions, kv, applied, watch, rpc);
     }
 
     /** Starts following the metadata and registers with the controller. The logs must be recovered. */
@@ -129,6 +135,7 @@ public final class Broker {
         services.shares.partitions.stop();
         groups.stop();
         transactions.stop();
+        kv.stop();
         return engine.stop();
     }
 
@@ -138,6 +145,7 @@ public final class Broker {
         base.channels.close();
         services.gatewayChannels.close();
         transactions.close();
+        kv.close();
         services.shares.close();
     }
 
@@ -151,6 +159,14 @@ public final class Broker {
 
     public PartitionLoop transactionLoop() {
         return transactions.loop();
+    }
+
+    public PartitionLoop kvLoop() {
+        return kv.loop;
+    }
+
+    private InternalTopicCreator kvTopic() {
+        return services.kvTopic;
     }
 
     private ServerServiceDefinition transactionService() {

@@ -18,6 +18,7 @@ import io.flotilla.server.http.api.Backend;
 import io.flotilla.server.metrics.ClockMetrics;
 import io.flotilla.server.metrics.FetchSessionMetrics;
 import io.flotilla.server.metrics.GroupLagMetrics;
+import io.flotilla.server.metrics.KvMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.ReplicaMetrics;
 import io.flotilla.server.security.NodeSecurity;
@@ -123,6 +124,7 @@ final class BrokerRole implements AutoCloseable {
         broker.groupLoop().start(new Workers(threads.pool("group-coordinator")), threads.single("group-timer"));
         broker.transactionLoop()
                 .start(new Workers(threads.pool("transaction-coordinator")), threads.single("transaction-timer"));
+        broker.kvLoop().start(new Workers(threads.pool("kv-store")), threads.single("kv-timer"));
         directories
                 .mover()
                 .scheduleWithFixedDelay(
@@ -201,6 +203,7 @@ final class BrokerRole implements AutoCloseable {
                 services.transact,
                 services.consume,
                 services.queues,
+                services.kv,
                 services.metadata,
                 services.groups,
                 services.admin,
@@ -219,6 +222,7 @@ final class BrokerRole implements AutoCloseable {
                 broker.groups.metrics(),
                 broker.transactions.metrics(),
                 broker.services.shares.metrics(),
+                new KvMetrics(broker.kv.store),
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
     }
 

@@ -34,10 +34,12 @@ import io.flotilla.broker.rpc.transaction.TransactionServices;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.gateway.rpc.GrpcTransports;
+import io.flotilla.gateway.rpc.KvServices;
 import io.flotilla.gateway.rpc.StreamService;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
@@ -68,6 +70,8 @@ final class BrokerServices {
     final ConsumeApi consume;
     final ShareEngine shares;
     final QueueApi queues;
+    final InternalTopicCreator kvTopic;
+    final KvApi kv;
     final List<ServerServiceDefinition> client;
     final List<ServerServiceDefinition> internal;
 
@@ -79,6 +83,7 @@ final class BrokerServices {
             ReplicaEngine engine,
             GroupEngine coordinator,
             TransactionEngine transactionEngine,
+            KvEngine kvEngine,
             AppliedMetadata applied,
             WatchManager watch,
             StreamLimits rpc) {
@@ -98,7 +103,7 @@ final class BrokerServices {
         InternalTopicCreator offsetsTopic = coordinator.topicCreator(controller, revisions);
         this.groups = coordinator.api(offsetsTopic);
         TransactionRouter router = transactionEngine.router(controller, revisions);
-        this.transactions = new TransactionApi(router, base.security.authorizer());
+        this.transactions = new TransactionApi(router, kvEngine.router, base.security.authorizer());
         this.transactionAdmin = transactionEngine.adminApi();
         this.kafkaTransactions = transactionEngine.kafkaApi(router, offsetsTopic);
 
@@ -108,14 +113,10 @@ final class BrokerServices {
         var forwardedGroups = GroupsService.definition(groups, INTERNAL, base.clock);
         Endpoint self =
                 Objects.requireNonNull(base.config.listeners().advertised().get(INTERNAL));
-        this.gatewayChannels = new GrpcChannels(endpoint -> endpoint.equals(self)
-                ? base.ports.loopback().apply(List.of(forwardedLogs, forwardedGroups))
-                : base.ports.channels().apply(endpoint));
+        this.gatewayChannels = channels(base, self, List.of(forwardedLogs, forwardedGroups));
         this.topics = new TopicResolver(
                 applied::image, lookups.controllerRevision(), revisions::await, base.security.authorizer());
-        long sessionNanos =
-                TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
-        this.isolation = new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
+        this.isolation = isolationDetector(base);
         GatewayContext gateway = gateway(base, self, applied, coordinator);
         this.publish = new PublishApi(gateway);
         this.transact = new TransactApi(gateway, transactions);
@@ -123,6 +124,8 @@ final class BrokerServices {
         this.shares = new ShareEngine(base, coordinator, offsetsTopic, publish);
         this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
 
+        this.kvTopic = kvEngine.topicCreator(controller, revisions);
+        this.kv = new KvApi(gateway, kvEngine.router, base.security.authorizer());
         this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
         this.client = clientServices(base);
         this.internal = List.of(
@@ -130,9 +133,23 @@ final class BrokerServices {
                 coordinator.internal(engine.admission()),
                 transactionEngine.internal(coordinator.shards, engine.admission()),
                 shares.internal(engine.admission()),
+                KvServices.forPeers(kvEngine.store, engine.admission()::checkCluster, base.clock),
                 new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock()).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
+    }
+
+    /** @param own the services that calls to this broker reach, in process */
+    private static GrpcChannels channels(BrokerContext base, Endpoint self, List<ServerServiceDefinition> own) {
+        return new GrpcChannels(endpoint -> endpoint.equals(self)
+                ? base.ports.loopback().apply(own)
+                : base.ports.channels().apply(endpoint));
+    }
+
+    private static IsolationDetector isolationDetector(BrokerContext base) {
+        long sessionNanos =
+                TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
+        return new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
     }
 
     private GatewayContext gateway(
@@ -159,6 +176,7 @@ final class BrokerServices {
                 AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
+                KvServices.forClients(kv, consume, CLIENT, base.clock),
                 ShareServices.forClients(shares.admin, CLIENT, base.clock),
                 TransactionServices.forClients(transactions, transactionAdmin, CLIENT, base.clock));
     }

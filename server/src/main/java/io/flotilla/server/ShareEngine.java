@@ -8,7 +8,8 @@ import io.flotilla.broker.api.share.ShareAdminApi;
 import io.flotilla.broker.api.share.ShareRouter;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.network.MemoryPool;
-import io.flotilla.broker.peer.GrpcSharePeers;
+import io.flotilla.broker.peer.GrpcPeerMethod;
+import io.flotilla.broker.peer.SharePeers;
 import io.flotilla.broker.queue.SharePartitionManager;
 import io.flotilla.broker.queue.SharePorts;
 import io.flotilla.broker.queue.ShareQuota;
@@ -18,6 +19,7 @@ import io.flotilla.gateway.publish.DeadLetterPublisher;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.flotilla.server.metrics.MetricGroup;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.CompletableFuture;
@@ -41,7 +43,15 @@ final class ShareEngine {
         this.base = base;
         this.quota = new ShareQuota(base.config.groups().quota().shareBytesMax());
         this.channels = new GrpcChannels(base.ports.channels());
-        var peers = new GrpcSharePeers(base.config.nodeId(), this::handle, base.ports.lookups(), channels, base.image);
+        var method = new GrpcPeerMethod<>(
+                ShareServiceGrpc.getShareMethod(),
+                base.config.nodeId(),
+                this::handle,
+                base.ports.lookups(),
+                channels,
+                base.image);
+        SharePeers peers = (broker, request, timeoutMs) -> method.call(
+                broker, request.setClusterId(base.image.get().clusterId()).build(), timeoutMs);
         this.router = new ShareRouter(offsetsTopic, groups.offsetsPartitions, peers, base.image);
         this.partitions = new SharePartitionManager(
                 new SharePorts(

@@ -55,6 +55,7 @@ public final class InternalTopicGrower implements MetadataListener {
         pending = true;
         AdministrativeOperation operation = AdministrativeOperation.newBuilder()
                 .setGrowOffsetsTopic(GrowOffsetsTopicOperation.newBuilder()
+                        .setKv(topic.name().equals(InternalTopics.KV))
                         .setTransactionState(topic.name().equals(InternalTopics.TRANSACTION_STATE)))
                 .build();
         controller.administer(operation, topic.caller()).whenComplete(this::onResponse);

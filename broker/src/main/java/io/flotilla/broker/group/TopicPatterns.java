@@ -25,8 +25,8 @@ final class TopicPatterns {
     /** The limit on a pattern's {@link PatternSize}. Each unit takes a few hundred bytes once compiled. */
     private static final int SIZE_MAX = 10_000;
 
-    private static final SortedSet<String> INTERNAL = Collections.unmodifiableSortedSet(
-            new TreeSet<>(List.of(InternalTopics.CONSUMER_OFFSETS, InternalTopics.TRANSACTION_STATE)));
+    private static final SortedSet<String> INTERNAL = Collections.unmodifiableSortedSet(new TreeSet<>(
+            List.of(InternalTopics.CONSUMER_OFFSETS, InternalTopics.TRANSACTION_STATE, InternalTopics.KV)));
 
     private final GroupTopics topics;
     private final Map<String, SortedSet<TopicId>> matches = new TreeMap<>();

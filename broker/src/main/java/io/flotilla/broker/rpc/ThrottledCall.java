@@ -7,6 +7,7 @@ import io.grpc.Attributes;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import java.io.IOException;
@@ -23,8 +24,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * reports that it is not ready for responses while over the consume quota. Thread-safe.
  */
 final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream> {
-    private static final Set<String> PRODUCING = Set.of("Produce", "Publish", "PublishStream", "Transact");
-    private static final Set<String> CONSUMING = Set.of("Fetch", "Read", "Consume", "Receive", "ReceiveStream");
+    private static final Set<String> PRODUCING =
+            Set.of("Produce", "Publish", "PublishStream", "Transact", "Put", "Txn");
+    private static final Set<String> CONSUMING =
+            Set.of("Fetch", "Read", "Consume", "Receive", "ReceiveStream", "Get", "List", "WatchKeys");
 
     /** The longest pause before the quota is checked again, so that a changed quota takes effect soon. */
     private static final long PAUSE_NANOS_MAX = 1_000_000_000L;
@@ -35,7 +38,7 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
     private final boolean producing;
     private final boolean consuming;
 
-    /** A unary Receive has no later response to hold back, so its request waits instead, before it locks records. */
+    /** A unary call has no later response to hold back, so its request waits instead, before it locks any records. */
     private final boolean delaysRequest;
 
     private final AtomicBoolean wakeUpScheduled = new AtomicBoolean();
@@ -57,7 +60,7 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
         String method = String.valueOf(call.getMethodDescriptor().getBareMethodName());
         this.producing = PRODUCING.contains(method);
         this.consuming = CONSUMING.contains(method);
-        this.delaysRequest = method.equals("Receive");
+        this.delaysRequest = consuming && call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY;
     }
 
     ServerCall.Listener<InputStream> start(ServerCallHandler<InputStream, InputStream> next, Metadata headers) {

@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -36,7 +37,7 @@ public final class Authorizer {
 
     private static final int NAME_CHARS_MAX = 255;
 
-    /** Appended to an ACL's prefix to form a topic name that no more specific ACL matches. */
+    /** Appended to an ACL's prefix to form a name that no more specific ACL matches. */
     private static final String ANY_SUFFIX = "\0";
 
     private final Settings settings;
@@ -73,7 +74,7 @@ public final class Authorizer {
     }
 
     /** Throws a retriable error while this principal's requests cannot be decided. */
-    void requireReady(String principal) {
+    public void requireReady(String principal) {
         if (!isUnrestricted(principal) && metadata.get().isEmpty()) {
             throw NOT_READY.exception();
         }
@@ -90,8 +91,17 @@ public final class Authorizer {
     public boolean allows(CallContext caller, AclOperation operation, Resource resource) {
         return isUnrestricted(caller.principal())
                 || metadata.get()
+                        .filter(image -> !bypassesKeyAcls(image, operation, resource))
                         .filter(image -> decide(image.security().acls(), caller, operation, resource))
                         .isPresent();
+    }
+
+    /** The log of the key-value store holds every key, so only super users may read it. */
+    private static boolean bypassesKeyAcls(MetadataImage image, AclOperation operation, Resource resource) {
+        return operation == AclOperation.READ
+                && resource.type() == Resource.Type.TOPIC
+                && resource.name().equals(InternalTopics.KV)
+                && image.isInternalTopic(InternalTopics.KV);
     }
 
     public boolean mayDescribeTopic(CallContext caller, String topic) {
@@ -157,19 +167,25 @@ public final class Authorizer {
 
     /** KIP-679: a producer id needs WRITE on some topic, or IDEMPOTENT_WRITE on the cluster. */
     public Optional<FlotillaError> checkProducer(CallContext caller) {
+        return allowsAny(caller, AclOperation.WRITE, Resource.Type.TOPIC)
+                ? Optional.empty()
+                : check(caller, AclOperation.IDEMPOTENT_WRITE, Resource.CLUSTER);
+    }
+
+    /** Whether the operation is allowed on some resource of the type; audits nothing. */
+    public boolean allowsAny(CallContext caller, AclOperation operation, Resource.Type type) {
         List<String> principals = List.of(principal(caller.principal()), Acl.ANY_USER);
-        boolean writes = isUnrestricted(caller.principal())
+        return isUnrestricted(caller.principal())
                 || settings.allowsWithoutAcls()
                 || metadata.get().stream()
                         .flatMap(image -> image.security().acls().stream())
-                        .filter(acl ->
-                                acl.pattern().type() == Resource.Type.TOPIC && principals.contains(acl.principal()))
+                        .filter(acl -> acl.pattern().type() == type && principals.contains(acl.principal()))
                         .anyMatch(acl -> allows(
                                 caller,
-                                AclOperation.WRITE,
-                                Resource.topic(
+                                operation,
+                                new Resource(
+                                        type,
                                         acl.pattern().name() + (acl.pattern().prefixed() ? ANY_SUFFIX : ""))));
-        return writes ? Optional.empty() : check(caller, AclOperation.IDEMPOTENT_WRITE, Resource.CLUSTER);
     }
 
     /** As {@link #check}, but throws a FlotillaException. */
@@ -202,6 +218,7 @@ public final class Authorizer {
             case TOPIC -> ErrorCode.TOPIC_AUTHORIZATION_FAILED;
             case GROUP -> ErrorCode.GROUP_AUTHORIZATION_FAILED;
             case TRANSACTIONAL_ID -> ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            case KEY -> ErrorCode.KEY_AUTHORIZATION_FAILED;
             case CLUSTER, DELEGATION_TOKEN, USER -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
         };
         return FlotillaError.notApplied(

@@ -1,6 +1,7 @@
 package io.flotilla.broker.transaction;
 
 import io.flotilla.broker.group.EventTime;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.TransactSequence;
@@ -84,14 +85,21 @@ public final class TransactionCore {
      */
     public TransactionDecision<ProducerIdAndEpoch> init(
             String id, int timeoutMs, ProducerIdAndEpoch expected, long spareId, EventTime now) {
-        Optional<FlotillaError> invalid = TransactionErrors.checkInit(id, timeoutMs, settings);
+        return init(id, timeoutMs, expected, 0, spareId, now);
+    }
+
+    /** @param lockToken the caller's fencing token, or 0 if it is not tied to a lock */
+    public TransactionDecision<ProducerIdAndEpoch> init(
+            String id, int timeoutMs, ProducerIdAndEpoch expected, long lockToken, long spareId, EventTime now) {
+        Optional<FlotillaError> invalid =
+                TransactionErrors.checkInit(id, timeoutMs, settings).or(() -> raiseLockToken(id, lockToken));
         TransactionalIdState state = ids.get(id);
         if (invalid.isPresent()) {
             return ids.reject(invalid.get());
         } else if (spareId == NO_ID && needsProducerId(id)) {
             return ids.reject(TransactionErrors.noProducerId());
         } else if (state == null) {
-            return create(id, timeoutMs, spareId, now)
+            return create(id, timeoutMs, spareId, lockToken, now)
                     .<TransactionDecision<ProducerIdAndEpoch>>map(ids::reject)
                     .orElseGet(() -> ids.accept(new ProducerIdAndEpoch(spareId, 0)));
         }
@@ -119,24 +127,43 @@ public final class TransactionCore {
      */
     public TransactionDecision<ProducerIdAndEpoch> beginAttempt(
             String id, int timeoutMs, TransactSequence sequence, long spareId, EventTime now) {
+        long token = sequence.getLockToken();
         TransactionalIdState state = ids.get(id);
         if (state == null
                 || TransactionErrors.checkInit(id, timeoutMs, settings).isPresent()) {
-            return init(id, timeoutMs, ProducerIdAndEpoch.NONE, spareId, now);
+            return init(id, timeoutMs, ProducerIdAndEpoch.NONE, token, spareId, now);
         }
         TransactSequence committed = state.sequence();
-        if (committed != null && sequence.getSequence() <= committed.getSequence()) {
+        if (committed != null
+                && committed.getLockToken() == token
+                && sequence.getSequence() <= committed.getSequence()) {
             return TransactionErrors.checkRetry(id, sequence, committed)
                     .<TransactionDecision<ProducerIdAndEpoch>>map(ids::reject)
                     .orElseGet(() -> ids.accept(ProducerIdAndEpoch.NONE));
         }
-        if (timeoutMs == state.timeoutMs() && unusedEpochs.remove(id)) {
+        if (timeoutMs == state.timeoutMs() && (token == 0 || token == state.lockToken()) && unusedEpochs.remove(id)) {
             return ids.accept(state.producer());
         }
-        return init(id, timeoutMs, ProducerIdAndEpoch.NONE, spareId, now);
+        return init(id, timeoutMs, ProducerIdAndEpoch.NONE, token, spareId, now);
     }
 
-    private Optional<FlotillaError> create(String id, int timeoutMs, long producerId, EventTime now) {
+    /**
+     * Stores a higher token, and rejects a lower one. A caller without a token, such as an operator's abort, passes.
+     */
+    private Optional<FlotillaError> raiseLockToken(String id, long token) {
+        TransactionalIdState state = ids.get(id);
+        if (state != null && token > state.lockToken()) {
+            write(state.withLockToken(token));
+        } else if (state != null && token != 0 && token < state.lockToken()) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.PRODUCER_FENCED,
+                    "token " + token + " is fenced: a later holder of the lock has used " + TransactionErrors.name(id)
+                            + " with token " + state.lockToken()));
+        }
+        return Optional.empty();
+    }
+
+    private Optional<FlotillaError> create(String id, int timeoutMs, long producerId, long lockToken, EventTime now) {
         while (!quota.admitsId(id)) {
             if (!expireOne(now.expiryMs() - TransactionSettings.EARLY_EXPIRATION_MS)) {
                 return Optional.of(quota.exceeded());
@@ -144,7 +171,7 @@ public final class TransactionCore {
         }
         var producer = new ProducerIdAndEpoch(producerId, 0);
         write(new TransactionalIdState(
-                id, producer, ProducerIdAndEpoch.NONE, timeoutMs, now.wallMs(), 1, null, null, null));
+                id, producer, ProducerIdAndEpoch.NONE, timeoutMs, now.wallMs(), 1, null, null, null, lockToken));
         return Optional.empty();
     }
 

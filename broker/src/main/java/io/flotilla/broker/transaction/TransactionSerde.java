@@ -35,7 +35,8 @@ public final class TransactionSerde {
                 .setPreviousProducer(message(state.previous()))
                 .setTimeoutMs(state.timeoutMs())
                 .setUpdateTimeMs(state.updatedMs())
-                .setNextNumber(state.nextNumber());
+                .setNextNumber(state.nextNumber())
+                .setLockToken(state.lockToken());
         if (state.ongoing() != null) {
             value.setOngoing(message(state.ongoing()));
         }
@@ -65,7 +66,8 @@ public final class TransactionSerde {
                 value.getNextNumber(),
                 value.hasOngoing() ? transaction(value.getOngoing()) : null,
                 value.hasEnded() ? ended(value.getEnded()) : null,
-                value.hasSequence() ? value.getSequence() : null);
+                value.hasSequence() ? value.getSequence() : null,
+                value.getLockToken());
     }
 
     public static StoredProducer message(ProducerIdAndEpoch producer) {

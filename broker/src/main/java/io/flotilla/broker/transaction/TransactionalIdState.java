@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param ended the last transaction that ended; null after InitProducerId. The next one cannot end until this one needs
  *     no more markers
  * @param sequence the last Transact request that committed
+ * @param lockToken the highest fencing token that has initialized the id; 0 for none
  */
 public record TransactionalIdState(
         String id,
@@ -23,7 +24,8 @@ public record TransactionalIdState(
         long nextNumber,
         @Nullable Transaction ongoing,
         @Nullable EndedTransaction ended,
-        @Nullable TransactSequence sequence) {
+        @Nullable TransactSequence sequence,
+        long lockToken) {
 
     /** Kafka's transaction states. */
     public enum Phase {
@@ -70,20 +72,27 @@ public record TransactionalIdState(
     }
 
     TransactionalIdState withProducer(ProducerIdAndEpoch next, ProducerIdAndEpoch replaced) {
-        return new TransactionalIdState(id, next, replaced, timeoutMs, updatedMs, nextNumber, ongoing, ended, sequence);
+        return new TransactionalIdState(
+                id, next, replaced, timeoutMs, updatedMs, nextNumber, ongoing, ended, sequence, lockToken);
     }
 
     TransactionalIdState updated(int newTimeoutMs, long nowMs) {
         return new TransactionalIdState(
-                id, producer, previous, newTimeoutMs, nowMs, nextNumber, ongoing, ended, sequence);
+                id, producer, previous, newTimeoutMs, nowMs, nextNumber, ongoing, ended, sequence, lockToken);
     }
 
     TransactionalIdState withTransactions(long number, @Nullable Transaction open, @Nullable EndedTransaction last) {
-        return new TransactionalIdState(id, producer, previous, timeoutMs, updatedMs, number, open, last, sequence);
+        return new TransactionalIdState(
+                id, producer, previous, timeoutMs, updatedMs, number, open, last, sequence, lockToken);
+    }
+
+    TransactionalIdState withLockToken(long token) {
+        return new TransactionalIdState(
+                id, producer, previous, timeoutMs, updatedMs, nextNumber, ongoing, ended, sequence, token);
     }
 
     TransactionalIdState withSequence(TransactSequence committed) {
         return new TransactionalIdState(
-                id, producer, previous, timeoutMs, updatedMs, nextNumber, ongoing, ended, committed);
+                id, producer, previous, timeoutMs, updatedMs, nextNumber, ongoing, ended, committed, lockToken);
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.cli.common;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +19,12 @@ public final class Interrupt implements AutoCloseable {
 
     public Interrupt() {
         this(TIMEOUT_MS);
+        Runtime.getRuntime().addShutdownHook(hook);
+    }
+
+    /** For a tool that may need longer than 5 s to stop. */
+    public Interrupt(Duration timeout) {
+        this(timeout.toMillis());
         Runtime.getRuntime().addShutdownHook(hook);
     }
 

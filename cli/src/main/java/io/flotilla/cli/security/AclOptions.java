@@ -41,6 +41,12 @@ final class AclOptions {
     @Option(names = "--transactional-id", paramLabel = "ID", description = "transactional id, or * for all; repeatable")
     private List<String> transactionalIds = new ArrayList<>();
 
+    @Option(
+            names = "--key",
+            paramLabel = "KEY",
+            description = "key or lock of the key-value store, or * for all; repeatable")
+    private List<String> keys = new ArrayList<>();
+
     @Option(names = "--cluster", description = "the cluster resource")
     private boolean cluster;
 
@@ -125,7 +131,12 @@ final class AclOptions {
         require(
                 !(producer || consumer) || (operations.isEmpty() && denied.isEmpty()),
                 "--producer and --consumer do not accept --operation or --deny-principal");
-        require(!resources().isEmpty(), "name a resource with --topic, --group, --transactional-id or --cluster");
+        require(
+                !(producer || consumer) || keys.isEmpty(),
+                "--key needs --operation instead of --producer or --consumer");
+        require(
+                !resources().isEmpty(),
+                "name a resource with --topic, --group, --transactional-id, --key or --cluster");
         // Kafka's tool ignores these options without a principal, and then removes all ACLs of the resource.
         require(allowedHosts.isEmpty() || !allowed.isEmpty(), "--allow-host requires --allow-principal");
         require(deniedHosts.isEmpty() || !denied.isEmpty(), "--deny-host requires --deny-principal");
@@ -150,11 +161,12 @@ final class AclOptions {
         List<Resource> resources = new ArrayList<>();
         topics.forEach(name -> resources.add(Resource.topic(name.trim())));
         groups.forEach(name -> resources.add(Resource.group(name.trim())));
+        keys.forEach(key -> resources.add(Resource.key(key)));
         transactionalIds.forEach(id -> resources.add(Resource.transactionalId(id)));
         // In a filter, an empty name would match every resource.
         require(
                 resources.stream().noneMatch(each -> each.name().isEmpty()),
-                "--topic, --group and --transactional-id must not be empty");
+                "--topic, --group, --transactional-id and --key must not be empty");
         if (cluster || idempotent) {
             resources.add(Resource.CLUSTER);
         }
@@ -185,7 +197,7 @@ final class AclOptions {
             case GROUP -> consumer ? List.of(READ) : List.of();
             case CLUSTER -> idempotent ? List.of(IDEMPOTENT_WRITE) : List.of();
             case TRANSACTIONAL_ID -> List.of(WRITE, DESCRIBE);
-            case DELEGATION_TOKEN, USER -> List.of();
+            case DELEGATION_TOKEN, USER, KEY -> List.of();
         };
     }
 
@@ -196,6 +208,7 @@ final class AclOptions {
                     case GROUP -> EnumSet.of(WRITE, CREATE, AclOperation.ALTER, CLUSTER_ACTION, IDEMPOTENT_WRITE);
                     case CLUSTER -> EnumSet.of(READ, WRITE, DELETE);
                     case TRANSACTIONAL_ID -> EnumSet.complementOf(EnumSet.of(ALL, WRITE, DESCRIBE));
+                    case KEY -> EnumSet.complementOf(EnumSet.of(ALL, READ, WRITE));
                     case DELEGATION_TOKEN, USER -> EnumSet.allOf(AclOperation.class);
                 });
         supported.retainAll(OPERATIONS);

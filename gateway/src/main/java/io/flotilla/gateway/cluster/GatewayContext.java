@@ -3,6 +3,7 @@ package io.flotilla.gateway.cluster;
 import io.flotilla.broker.api.data.ProducerIdSource;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -11,6 +12,7 @@ import io.flotilla.model.time.Clock;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -43,6 +45,32 @@ public record GatewayContext(
     /** Equal hashes get the same loop. */
     public ControlLoop loop(int hash) {
         return loops.get(Math.floorMod(hash, loops.size()));
+    }
+
+    /**
+     * Holds memory until the call ends; throws OVERLOADED if the pool has too little.
+     *
+     * @param limit says which share of the budget the pool has
+     */
+    public <T> CompletableFuture<T> charged(
+            MemoryPool pool, long bytes, String limit, Supplier<CompletableFuture<T>> call) {
+        MemoryPool.Lease lease = pool.acquire(bytes, () -> {});
+        try {
+            if (!lease.isGranted()) {
+                throw FlotillaError.notApplied(
+                                ErrorCode.OVERLOADED,
+                                "the request needs " + bytes + " bytes, and " + limit + " of network.memory.max.bytes="
+                                        + budget.limitBytes() + "; retry later or on another broker")
+                        .withRetryAfterMs(1_000)
+                        .exception();
+            }
+            CompletableFuture<T> result = call.get();
+            var unused = result.whenComplete((response, failure) -> lease.release());
+            return result;
+        } catch (RuntimeException e) {
+            lease.release();
+            throw e;
+        }
     }
 
     /** Returns a generator that is not thread-safe; use it on one loop only. */

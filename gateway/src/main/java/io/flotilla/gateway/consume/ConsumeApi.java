@@ -2,6 +2,7 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.proto.v1.ConsumeRequest;
@@ -10,9 +11,11 @@ import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.ReceiveStreamRequest;
 import io.flotilla.proto.v1.ReceiveStreamResponse;
+import io.flotilla.proto.v1.WatchKeysRequest;
+import io.flotilla.proto.v1.WatchKeysResponse;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Opens Read, Consume and ReceiveStream streams. Thread-safe; never blocks. */
+/** Opens Read, Consume, ReceiveStream and Watch streams. Thread-safe; never blocks. */
 public final class ConsumeApi {
     private final GatewayContext context;
     private final ConsumeMemory memory;
@@ -39,6 +42,13 @@ public final class ConsumeApi {
             QueueApi queues, CallContext caller, ResponseSink<ReceiveStreamResponse> sink) {
         QueueSession session = new QueueSession(context, memory, nextLoop(), caller, sink, queues);
         session.wake();
+        return session;
+    }
+
+    public StreamSession watch(
+            KvApi kv, WatchKeysRequest request, CallContext caller, ResponseSink<WatchKeysResponse> sink) {
+        WatchSession session = new WatchSession(context, memory, nextLoop(), caller, sink, kv, request);
+        session.execute(session::start);
         return session;
     }
 

@@ -21,6 +21,7 @@ import io.flotilla.proto.v1.CommitOffsetResult;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.InitTransactionsRequest;
+import io.flotilla.proto.v1.LockToken;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResult;
@@ -57,6 +58,7 @@ public final class PendingTransact {
     private final PublishRouter router;
     private final int number;
     private final int timeoutMs;
+    private final @Nullable LockToken lock;
     private final CallContext caller;
     private final Retrier retrier;
     /** Until a commit is sent, every failure has the outcome NOT_APPLIED. */
@@ -84,6 +86,7 @@ public final class PendingTransact {
         this.transactions = transactions;
         this.router = router;
         this.number = number;
+        this.lock = request.hasLock() ? request.getLock() : null;
         this.timeoutMs = request.getTimeoutMs() == 0 ? TIMEOUT_MS_DEFAULT : request.getTimeoutMs();
         this.caller =
                 OrderedSession.withMargin(caller, nowNanos).until(nowNanos + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
@@ -164,6 +167,7 @@ public final class PendingTransact {
         byte[] content = request.toBuilder().clearTimeoutMs().build().toByteArray();
         var sequence = TransactSequence.newBuilder()
                 .setSequence(request.getSequence())
+                .setLockToken(request.getLock().getToken())
                 .setDigest(
                         ByteString.copyFrom(Hashing.sha256().hashBytes(content).asBytes()));
         return acks == null || request.hasSequence()
@@ -178,9 +182,11 @@ public final class PendingTransact {
     private CompletableFuture<TransactResponse> begin(Plan plan) {
         var init = InitTransactionsRequest.newBuilder()
                 .setTransactionalId(plan.id())
-                .setTimeoutMs(timeoutMs)
-                .build();
-        return retrier.call(COORDINATOR, () -> transactions.beginAttempt(init, plan.sequence(), caller))
+                .setTimeoutMs(timeoutMs);
+        if (lock != null) {
+            init.setLock(lock);
+        }
+        return retrier.call(COORDINATOR, () -> transactions.beginAttempt(init.build(), plan.sequence(), caller))
                 .thenCompose(producer -> producer.isPresent()
                         ? attempt(plan, producer.get())
                         : CompletableFuture.completedFuture(

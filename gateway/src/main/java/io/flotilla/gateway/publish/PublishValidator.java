@@ -58,6 +58,9 @@ public final class PublishValidator {
                 || (!request.hasSequence() && request.getAckTokensCount() == 0)) {
             throw invalid("set both transactional_id and sequence; with ack_tokens, you may omit both");
         }
+        if (request.hasLock() && !request.hasSequence()) {
+            throw invalid("a lock fences a transactional id; set transactional_id and sequence");
+        }
         if (request.getSequence() < 0) {
             throw invalid("sequence is " + request.getSequence() + "; it must be at least 0");
         }

@@ -37,7 +37,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 
 /**
  * Receives and acknowledges records of share groups through any broker. Both need READ on the group and the topics. An
@@ -89,7 +88,7 @@ public final class QueueApi {
                     .orElse(1);
             bytes += (long) PARTITION_BYTES * partitions;
         }
-        return charged(
+        return context.charged(
                 receives,
                 bytes,
                 "Receive requests may use 1/4",
@@ -120,7 +119,7 @@ public final class QueueApi {
         long bytes = CALL_BYTES
                 + request.getSerializedSize()
                 + (long) ACKNOWLEDGEMENT_BYTES * request.getAcknowledgementsCount();
-        return charged(
+        return context.charged(
                 acknowledgements,
                 bytes,
                 "Acknowledge requests may use 1/16",
@@ -171,28 +170,6 @@ public final class QueueApi {
                             return batch;
                         })));
         return CompletableFutures.allAsList(sent).thenApply(all -> response(results));
-    }
-
-    /** Holds memory until the call ends; throws OVERLOADED if the pool has too little. */
-    private <T> CompletableFuture<T> charged(
-            MemoryPool pool, long bytes, String limit, Supplier<CompletableFuture<T>> call) {
-        MemoryPool.Lease lease = pool.acquire(bytes, () -> {});
-        try {
-            if (!lease.isGranted()) {
-                throw FlotillaError.notApplied(
-                                ErrorCode.OVERLOADED,
-                                "the request needs " + bytes + " bytes, and " + limit + " of network.memory.max.bytes="
-                                        + context.budget().limitBytes() + "; retry later or on another broker")
-                        .withRetryAfterMs(1_000)
-                        .exception();
-            }
-            CompletableFuture<T> result = call.get();
-            var unused = result.whenComplete((response, failure) -> lease.release());
-            return result;
-        } catch (RuntimeException e) {
-            lease.release();
-            throw e;
-        }
     }
 
     /** Earlier than the caller's deadline, so that one slow partition does not fail the whole call. */

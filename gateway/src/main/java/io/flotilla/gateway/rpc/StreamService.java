@@ -3,7 +3,6 @@ package io.flotilla.gateway.rpc;
 import io.flotilla.broker.rpc.ServiceBuilder;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.consume.ConsumeSession;
-import io.flotilla.gateway.consume.StreamSession;
 import io.flotilla.gateway.publish.PendingTransact;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
@@ -13,8 +12,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.v1.ReadRequest;
-import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.proto.v1.TransactResponse;
@@ -45,7 +42,9 @@ public final class StreamService {
         service.cancellable(StreamServiceGrpc.getCreateProducerTokenMethod(), publish::createToken);
         service.stream(
                 StreamServiceGrpc.getTransactMethod(), (call, caller) -> new TransactCall(call, caller, transact));
-        service.stream(StreamServiceGrpc.getReadMethod(), (call, caller) -> new ReadCall(call, caller, consume));
+        service.stream(
+                StreamServiceGrpc.getReadMethod(),
+                (call, caller) -> new ServerStreamCall<>(call, (request, sink) -> consume.read(request, caller, sink)));
         service.stream(
                 StreamServiceGrpc.getConsumeMethod(),
                 (call, caller) -> new ConsumeCall<>(call, consume.consume(caller, new CallSink<>(call))));
@@ -98,46 +97,6 @@ public final class StreamService {
         public void onCancel() {
             if (pending != null) {
                 pending.cancel();
-            }
-        }
-    }
-
-    private static final class ReadCall extends ServerCall.Listener<ReadRequest> {
-        private final CallSink<ReadResponse> sink;
-        private final CallContext caller;
-        private final ConsumeApi api;
-        private @Nullable StreamSession session;
-
-        ReadCall(ServerCall<ReadRequest, ReadResponse> call, CallContext caller, ConsumeApi api) {
-            this.sink = new CallSink<>(call);
-            this.caller = caller;
-            this.api = api;
-            call.request(1);
-        }
-
-        @Override
-        public void onMessage(ReadRequest request) {
-            session = api.read(request, caller, sink);
-        }
-
-        @Override
-        public void onHalfClose() {
-            if (session == null) {
-                sink.fail(NO_REQUEST);
-            }
-        }
-
-        @Override
-        public void onReady() {
-            if (session != null) {
-                session.onReady();
-            }
-        }
-
-        @Override
-        public void onCancel() {
-            if (session != null) {
-                session.cancel();
             }
         }
     }

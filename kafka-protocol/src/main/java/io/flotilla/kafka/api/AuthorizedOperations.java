@@ -27,7 +27,7 @@ final class AuthorizedOperations {
             case CLUSTER -> Stream.of(CREATE, ALTER, AclOperation.CLUSTER_ACTION, AclOperation.IDEMPOTENT_WRITE);
             case GROUP -> Stream.of(READ, DELETE);
             case TRANSACTIONAL_ID -> Stream.of(WRITE);
-            case DELEGATION_TOKEN, USER -> Stream.empty();
+            case DELEGATION_TOKEN, USER, KEY -> Stream.empty();
         };
         return Stream.concat(Stream.of(DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS), specific)
                 .filter(operation -> context.authorizer().allows(caller, operation, resource))

@@ -113,7 +113,12 @@ public enum ErrorCode {
     /** A conditional offset commit found another committed offset than it expected. Flotilla's own. */
     OFFSET_MISMATCH(10003, FAILED_PRECONDITION, false),
     INVALID_RECORD_STATE(121, FAILED_PRECONDITION, false),
-    FENCED_STATE_EPOCH(124, FAILED_PRECONDITION, false);
+    FENCED_STATE_EPOCH(124, FAILED_PRECONDITION, false),
+    /** Flotilla's own, like the other errors of the key-value store. */
+    KEY_AUTHORIZATION_FAILED(10004, PERMISSION_DENIED, false),
+    LEASE_NOT_FOUND(10005, NOT_FOUND, false),
+    REVISION_COMPACTED(10006, OUT_OF_RANGE, false),
+    STORE_FULL(10007, RESOURCE_EXHAUSTED, false);
 
     private static final Map<Integer, ErrorCode> BY_NUMBER = new TreeMap<>();
 

@@ -22,11 +22,34 @@ public final class InternalTopics {
             .plus("retention.ms", "-1")
             .plus("unclean.leader.election.enable", "false");
 
+    /** The log of the key-value store. Users may own a topic of this name below feature level 12. */
+    public static final String KV = "__flotilla_kv";
+
+    /**
+     * As {@link #TRANSACTION_STATE_CONFIGS}, for {@link #KV}. Its leader deletes the records that it no longer needs.
+     */
+    private static final Map<String, String> KV_CONFIGS = TreePMap.from(TRANSACTION_STATE_CONFIGS)
+            .plus("cleanup.policy", "delete")
+            .plus("min.insync.replicas", "2");
+
     private InternalTopics() {}
+
+    /** The configs that an internal topic must be created with and must keep. */
+    public static Map<String, String> fixedConfigs(String name) {
+        return switch (name) {
+            case TRANSACTION_STATE -> TRANSACTION_STATE_CONFIGS;
+            case KV -> KV_CONFIGS;
+            default -> Map.of();
+        };
+    }
 
     /** The error message for a client that tries to create an internal topic. */
     public static String creationRefusal(String name) {
-        return "topic " + name + " is internal; brokers create it when a "
-                + (name.equals(CONSUMER_OFFSETS) ? "consumer group" : "transactional producer") + " first needs it";
+        String user = switch (name) {
+            case TRANSACTION_STATE -> "transactional producer";
+            case KV -> "client of the key-value store";
+            default -> "consumer group";
+        };
+        return "topic " + name + " is internal; brokers create it when a " + user + " first needs it";
     }
 }

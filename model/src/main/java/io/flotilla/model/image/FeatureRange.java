@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 11);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 12);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
@@ -61,6 +61,11 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on: the offsets topic holds share groups, and the metadata holds group configs. */
     public static final int SHARE_GROUPS = 11;
+
+    /**
+     * From this level on: __flotilla_kv is an internal topic, ACLs can name keys, and transactional ids hold tokens.
+     */
+    public static final int KV = 12;
 
     public FeatureRange {
         if (min < 1 || max < min) {

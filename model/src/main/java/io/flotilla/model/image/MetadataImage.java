@@ -153,7 +153,8 @@ public record MetadataImage(
 
     public static boolean isInternalTopic(String name, int featureLevel) {
         return name.equals(InternalTopics.CONSUMER_OFFSETS)
-                || (name.equals(InternalTopics.TRANSACTION_STATE) && featureLevel >= FeatureRange.TRANSACTIONS);
+                || (name.equals(InternalTopics.TRANSACTION_STATE) && featureLevel >= FeatureRange.TRANSACTIONS)
+                || (name.equals(InternalTopics.KV) && featureLevel >= FeatureRange.KV);
     }
 
     public MetadataImage withNextProducerId(long id) {

@@ -67,6 +67,10 @@ public record AclFilter(
         return resourceType.equals(Optional.of(Resource.Type.TRANSACTIONAL_ID));
     }
 
+    public boolean namesKeys() {
+        return resourceType.equals(Optional.of(Resource.Type.KEY));
+    }
+
     public boolean matches(Acl acl) {
         return matches(acl.pattern())
                 && (principal.isEmpty() || principal.equals(acl.principal()))

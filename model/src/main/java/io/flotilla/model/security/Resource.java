@@ -1,6 +1,6 @@
 package io.flotilla.model.security;
 
-/** A topic, a group, a transactional id or the cluster, as ACLs name it. */
+/** A topic, a group, a transactional id, a key or the cluster, as ACLs name it. */
 public record Resource(Type type, String name) {
     public static final Resource CLUSTER = new Resource(Type.CLUSTER, "kafka-cluster");
 
@@ -11,7 +11,8 @@ public record Resource(Type type, String name) {
         CLUSTER,
         TRANSACTIONAL_ID,
         DELEGATION_TOKEN,
-        USER;
+        USER,
+        KEY;
 
         /** Whether it belongs to a feature that only Kafka has: its ACLs are stored, and no request checks them. */
         public boolean isKafkaOnly() {
@@ -25,6 +26,10 @@ public record Resource(Type type, String name) {
 
     public static Resource transactionalId(String id) {
         return new Resource(Type.TRANSACTIONAL_ID, id);
+    }
+
+    public static Resource key(String key) {
+        return new Resource(Type.KEY, key);
     }
 
     public static Resource group(String name) {

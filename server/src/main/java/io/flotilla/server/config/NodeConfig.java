@@ -42,6 +42,7 @@ public record NodeConfig(
         Balancing balancing,
         Groups groups,
         Transactions transactions,
+        KvConfig kv,
         List<Setting> settings,
         List<String> remarks) {
     /** The name of the Raft listener, which a controller that joins an existing quorum must configure. */
@@ -217,6 +218,7 @@ public record NodeConfig(
                         properties.number(ServerKey.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)),
                 Groups.of(properties),
                 Transactions.of(properties),
+                KvConfig.of(properties),
                 settings(properties),
                 remarks(properties, roles));
     }

@@ -547,6 +547,21 @@ public enum ServerKey {
             "0",
             ValueCheck.between(0, 1L << 50),
             "heap for the transactional ids that this broker coordinates; 0 means 1/32 of the heap"),
+    KV_MAX_BYTES(
+            "kv.max.bytes",
+            "33554432",
+            ValueCheck.between(1 << 16, 1L << 30),
+            "heap for the keys of the key-value store; writes that would exceed it fail; set it alike on all brokers"),
+    KV_HISTORY_MAX_BYTES(
+            "kv.history.max.bytes",
+            "16777216",
+            ValueCheck.between(1 << 14, 1L << 30),
+            "heap for the key-value store's recent changes, from which watches resume and retries get their results"),
+    KV_REPLICATION_FACTOR(
+            "kv.replication.factor",
+            "0",
+            ValueCheck.between(0, Short.MAX_VALUE),
+            "replicas of __flotilla_kv, at its creation; 0 means 3, or as many as there are brokers until there are 3"),
     CONTROLLED_SHUTDOWN_ENABLE(
             "controlled.shutdown.enable",
             "true",

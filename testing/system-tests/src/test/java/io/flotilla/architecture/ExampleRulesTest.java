@@ -14,9 +14,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** The stub examples stay short and self-contained. StubLanguagesTest runs them. */
 class ExampleRulesTest {
     private static final Path EXAMPLES = Reactor.root().resolve("examples");
-    private static final String ALLOWED_IMPORT = "(import|from) (sys|time|queue|grpc|flotilla\\.v1\\.\\w+)( import .*)?"
-            + "|import .* from \"@grpc/.*"
-            + "|import (io\\.grpc|com\\.google\\.protobuf|io\\.flotilla\\.proto\\.v1)\\..*";
+    private static final String ALLOWED_IMPORT =
+            "(import|from) (itertools|sys|time|queue|grpc|flotilla\\.v1\\.\\w+)( import .*)?"
+                    + "|import .* from \"@grpc/.*"
+                    + "|import (io\\.grpc|com\\.google\\.protobuf|io\\.flotilla\\.proto\\.v1)\\..*";
 
     static List<Path> programs() throws IOException {
         List<Path> programs = new ArrayList<>();

@@ -31,6 +31,7 @@ final class PurityRules {
             "io.flotilla.broker.isr",
             "io.flotilla.broker.group",
             "io.flotilla.broker.share",
+            "io.flotilla.broker.kv",
             "io.flotilla.broker.transaction");
 
     private static final Set<String> JAVA_BASE = Set.of(

@@ -79,6 +79,9 @@ public final class SecurityApi {
                     image -> DescribeAclsResponse.newBuilder()
                             .addAllAcls(image.security().acls().stream()
                                     .filter(filter::matches)
+                                    .filter(acl -> request.getIncludeKeys()
+                                            || filter.namesKeys()
+                                            || acl.pattern().type() != Resource.Type.KEY)
                                     .map(SecurityMessages::toMessage)
                                     .toList())
                             .build());
@@ -90,6 +93,7 @@ public final class SecurityApi {
             requireAuthorizer();
             var operation = SecurityOperation.newBuilder()
                     .addAllDeleteFilters(checked(request.getFiltersList()))
+                    .setDeleteKeyAcls(request.getIncludeKeys())
                     .setKeepTransactionalIdAcls(!request.getIncludeTransactionalIds());
             return alter(operation, request.getRequestId(), request, caller)
                     .thenApply(result -> DeleteAclsResponse.newBuilder()

@@ -150,7 +150,12 @@ public final class PeerTransactionHandler {
             if (request.hasSequence()) {
                 coordinator.beginAttempt(id, timeoutMs, request.getSequence(), reply);
             } else {
-                coordinator.init(id, timeoutMs, ProducerIdAndEpoch.NONE, reply);
+                coordinator.init(
+                        id,
+                        timeoutMs,
+                        ProducerIdAndEpoch.NONE,
+                        request.getInit().getLock().getToken(),
+                        reply);
             }
         });
     }

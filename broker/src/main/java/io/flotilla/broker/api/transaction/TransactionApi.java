@@ -1,5 +1,7 @@
 package io.flotilla.broker.api.transaction;
 
+import io.flotilla.broker.api.kv.KvRouter;
+import io.flotilla.broker.kv.KvLimits;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.security.AclOperation;
@@ -11,6 +13,7 @@ import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.EndTransactionResponse;
 import io.flotilla.proto.v1.InitTransactionsRequest;
 import io.flotilla.proto.v1.InitTransactionsResponse;
+import io.flotilla.proto.v1.LockToken;
 import io.flotilla.proto.v1.TransactionalProducer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,10 +25,12 @@ import java.util.concurrent.CompletionStage;
  */
 public final class TransactionApi implements TransactAttempts {
     private final TransactionRouter router;
+    private final KvRouter locks;
     private final Authorizer authorizer;
 
-    public TransactionApi(TransactionRouter router, Authorizer authorizer) {
+    public TransactionApi(TransactionRouter router, KvRouter locks, Authorizer authorizer) {
         this.router = router;
+        this.locks = locks;
         this.authorizer = authorizer;
     }
 
@@ -69,6 +74,20 @@ public final class TransactionApi implements TransactAttempts {
     private CompletableFuture<ForwardTransactionResponse> forward(
             String id, ForwardTransactionRequest.Builder request, CallContext caller) {
         return authorizer.ifAllowed(
-                caller, AclOperation.WRITE, Resource.transactionalId(id), () -> router.forward(id, request));
+                caller,
+                AclOperation.WRITE,
+                Resource.transactionalId(id),
+                () -> request.getInit().hasLock()
+                        ? requireHolder(request.getInit().getLock(), caller)
+                                .thenCompose(held -> router.forward(id, request))
+                        : router.forward(id, request));
+    }
+
+    private CompletableFuture<?> requireHolder(LockToken lock, CallContext caller) {
+        return CompletableFuture.completedFuture(lock).thenCompose(same -> {
+            KvLimits.check(lock);
+            authorizer.require(caller, AclOperation.WRITE, Resource.key(lock.getName()));
+            return locks.requireHolder(lock, caller);
+        });
     }
 }

@@ -32,7 +32,7 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
 
     private final Ports ports;
     private final InternalTopic topic;
-    private final Supplier<S> stateMachines;
+    private final Function<ShardLog, S> stateMachines;
     private final Predicate<MetadataChange> metadataFilter;
 
     /** By partition number. Loop thread only. */
@@ -46,6 +46,12 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
      * @param metadataFilter selects the changes that state machines receive; called on the metadata thread
      */
     public CoordinatorRuntime(Ports ports, Supplier<S> stateMachines, Predicate<MetadataChange> metadataFilter) {
+        this(ports, log -> stateMachines.get(), metadataFilter);
+    }
+
+    /** For a state machine that deletes old records from its log itself. */
+    public CoordinatorRuntime(
+            Ports ports, Function<ShardLog, S> stateMachines, Predicate<MetadataChange> metadataFilter) {
         this.ports = ports;
         this.topic = ports.locator().internalTopic();
         this.stateMachines = stateMachines;

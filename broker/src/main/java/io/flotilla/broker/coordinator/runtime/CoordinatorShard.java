@@ -11,7 +11,6 @@ import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.time.Clock;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +34,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     private final Clock clock;
     private final ShardLog log;
     private final ShardErrors errors;
-    private final Supplier<S> stateMachines;
+    private final Function<ShardLog, S> stateMachines;
 
     private MetadataImage image;
     private AppendQueue queue;
@@ -53,7 +52,8 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     private boolean stopped;
 
     /** @param image in which this broker leads the partition in the shard's epoch */
-    CoordinatorShard(ShardId id, CoordinatorRuntime.Ports ports, Supplier<S> stateMachines, MetadataImage image) {
+    CoordinatorShard(
+            ShardId id, CoordinatorRuntime.Ports ports, Function<ShardLog, S> stateMachines, MetadataImage image) {
         this.id = id;
         this.loop = ports.loop();
         this.clock = ports.clock();
@@ -176,7 +176,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
 
     /** One attempt to replay the log into a new state machine. */
     private final class Load implements ShardLoader.Listener {
-        final S state = stateMachines.get();
+        final S state = stateMachines.apply(log);
         final ShardLoader loader = new ShardLoader(log, loop, this);
         private long nextLogNanos = clock.nanos() + PROGRESS_LOG_NANOS;
 

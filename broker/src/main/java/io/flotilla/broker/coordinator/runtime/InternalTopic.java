@@ -21,12 +21,15 @@ public record InternalTopic(String name, String keyType, int featureLevel) {
 
     private static final int SEGMENT_BYTES = 100 << 20;
 
+    /** Smaller, because advancing the log start offset frees only whole segments. */
+    private static final int TRIMMED_SEGMENT_BYTES = 16 << 20;
+
     /** The partition that stores a key, by the same hash as Kafka's coordinators. */
     public static int partitionOf(String key, int partitions) {
         return (key.hashCode() & Integer.MAX_VALUE) % partitions;
     }
 
-    /** The configs to create the topic with: compacted, retained indefinitely and synced, whatever the defaults. */
+    /** The configs to create the topic with: synced and retained indefinitely, whatever the defaults. */
     public Map<String, String> configs() {
         Map<String, String> configs = new TreeMap<>(Map.of(
                 TopicConfigKey.CLEANUP_POLICY.key(), "compact",
@@ -35,9 +38,11 @@ public record InternalTopic(String name, String keyType, int featureLevel) {
                 TopicConfigKey.RETENTION_BYTES.key(), "-1",
                 TopicConfigKey.SEGMENT_BYTES.key(), Integer.toString(SEGMENT_BYTES),
                 TopicConfigKey.MAX_MESSAGE_BYTES.key(), Integer.toString(BATCH_BYTES_MAX)));
-        if (name.equals(InternalTopics.TRANSACTION_STATE)) {
-            configs.putAll(InternalTopics.TRANSACTION_STATE_CONFIGS);
+        if (name.equals(InternalTopics.KV)) {
+            configs.put(TopicConfigKey.SEGMENT_BYTES.key(), Integer.toString(TRIMMED_SEGMENT_BYTES));
+            configs.put(TopicConfigKey.FILE_DELETE_DELAY_MS.key(), "0");
         }
+        configs.putAll(InternalTopics.fixedConfigs(name));
         return configs;
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
+import io.flotilla.broker.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.broker.partition.request.LogBounds;
@@ -106,6 +107,12 @@ public final class PartitionShardLog implements ShardLog {
     @Override
     public void ifIsolated(Consumer<FlotillaError> action) {
         partition.get().ifPresent(found -> found.ifIsolated(action));
+    }
+
+    @Override
+    public void deleteBefore(long offset) {
+        var params = new DeleteRecordsParams(offset, clock.nanos() + CONFIRM_WAIT_NANOS);
+        partition.get().ifPresent(found -> found.deleteRecords(params, ResultCallback.of(start -> {}, error -> {})));
     }
 
     @Override

@@ -44,6 +44,9 @@ public interface ShardLog {
      */
     void read(long offset, ResultCallback<CommittedBatches> callback);
 
+    /** Advances the log start offset to a committed offset. A failure is not reported. */
+    void deleteBefore(long offset);
+
     /** Makes the partition verify its log at this offset, and resign as leader if it is corrupt. */
     void reportCorruption(long offset);
 

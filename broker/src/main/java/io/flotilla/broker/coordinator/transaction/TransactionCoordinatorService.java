@@ -79,11 +79,16 @@ public final class TransactionCoordinatorService implements MetadataListener {
 
     /** See {@link TransactionCore#init}. Waits for the markers of a transaction that it aborts. */
     public void init(
-            String id, int timeoutMs, ProducerIdAndEpoch expected, ResultCallback<ProducerIdAndEpoch> callback) {
+            String id,
+            int timeoutMs,
+            ProducerIdAndEpoch expected,
+            long lockToken,
+            ResultCallback<ProducerIdAndEpoch> callback) {
         withSpareIdIfNeeded(
                 id,
                 callback,
-                spareId -> submit(id, (core, now) -> core.init(id, timeoutMs, expected, spareId, now), callback));
+                spareId -> submit(
+                        id, (core, now) -> core.init(id, timeoutMs, expected, lockToken, spareId, now), callback));
     }
 
     /** See {@link TransactionCore#beginAttempt}. */

@@ -176,6 +176,11 @@ public final class ScriptedLog implements ShardLog {
     }
 
     @Override
+    public void deleteBefore(long offset) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void reportCorruption(long offset) {
         corruptOffsets.add(offset);
     }

@@ -14,10 +14,12 @@ import io.flotilla.client.internal.transaction.TransactionTransport.NextEpoch;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.InitTransactionsRequest;
+import io.flotilla.proto.v1.LockToken;
 import io.flotilla.proto.v1.TransactionServiceGrpc;
 import io.flotilla.proto.v1.TransactionalProducer;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the requests of one transactional id over gRPC. Called by the producer's loop. */
 public final class GrpcTransactionTransport implements TransactionTransport {
@@ -30,14 +32,14 @@ public final class GrpcTransactionTransport implements TransactionTransport {
     }
 
     @Override
-    public void init(Endpoint broker, long timeoutMs, ResponseListener<NextEpoch> listener) {
+    public void init(Endpoint broker, @Nullable LockToken lock, long timeoutMs, ResponseListener<NextEpoch> listener) {
+        var request = InitTransactionsRequest.newBuilder()
+                .setTransactionalId(settings.id())
+                .setTimeoutMs(settings.timeoutMs());
         UnaryCall.start(
                 groups.target(broker, timeoutMs),
                 TransactionServiceGrpc.getInitTransactionsMethod(),
-                InitTransactionsRequest.newBuilder()
-                        .setTransactionalId(settings.id())
-                        .setTimeoutMs(settings.timeoutMs())
-                        .build(),
+                (lock == null ? request : request.setLock(lock)).build(),
                 new Translated<>(
                         response -> nextEpoch(response.getProducer(), response.getCoordinatorEndpoint()), listener));
     }

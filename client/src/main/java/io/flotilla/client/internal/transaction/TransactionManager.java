@@ -17,6 +17,7 @@ import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.proto.v1.LockToken;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumSet;
@@ -82,6 +83,10 @@ public final class TransactionManager implements Sender.Transaction {
     private final Deque<OffsetsRequest> offsets = new ArrayDeque<>();
 
     private State state = State.UNINITIALIZED;
+
+    /** The lock that the last call of {@link #init} has tied the producer to. */
+    private @Nullable LockToken lock;
+
     private @Nullable Identity producer;
     /** Set in the two error states. */
     private @Nullable FlotillaError failure;
@@ -113,7 +118,12 @@ public final class TransactionManager implements Sender.Transaction {
     // ---- application threads -------------------------------------------------------------------------------------
 
     /** Starts or resumes initTransactions. Pass the future to {@link #resultSeen} once it is done. */
-    public synchronized CompletableFuture<Void> init() {
+    public CompletableFuture<Void> init() {
+        return init(null);
+    }
+
+    public synchronized CompletableFuture<Void> init(@Nullable LockToken token) {
+        lock = token;
         return start("initTransactions", State.UNINITIALIZED, State.INITIALIZING);
     }
 
@@ -309,7 +319,7 @@ public final class TransactionManager implements Sender.Transaction {
         protected void send(Endpoint broker, long timeoutMs) {
             attemptsInDoubt++;
             if (state == State.INITIALIZING) {
-                ports.transport().init(broker, timeoutMs, this);
+                ports.transport().init(broker, lock, timeoutMs, this);
             } else {
                 ports.transport().end(broker, producer(), state == State.COMMITTING, timeoutMs, this);
             }

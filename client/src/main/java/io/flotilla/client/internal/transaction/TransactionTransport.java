@@ -8,12 +8,14 @@ import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Committer;
 import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.proto.v1.LockToken;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the requests of one transactional id. Called by the producer's loop, which also runs the listeners. */
 public interface TransactionTransport {
     /** Sends InitTransactions to any broker. */
-    void init(Endpoint broker, long timeoutMs, ResponseListener<NextEpoch> listener);
+    void init(Endpoint broker, @Nullable LockToken lock, long timeoutMs, ResponseListener<NextEpoch> listener);
 
     /** Sends EndTransaction to any broker. */
     void end(Endpoint broker, Identity producer, boolean commit, long timeoutMs, ResponseListener<NextEpoch> listener);

@@ -19,6 +19,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.proto.v1.LockToken;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class TransactionManagerTest {
@@ -49,7 +51,8 @@ class TransactionManagerTest {
         ResponseListener<CommitErrors> offsets;
 
         @Override
-        public void init(Endpoint broker, long timeoutMs, ResponseListener<NextEpoch> listener) {
+        public void init(
+                Endpoint broker, @Nullable LockToken lock, long timeoutMs, ResponseListener<NextEpoch> listener) {
             requests.add("init to " + broker);
             epoch = listener;
         }

@@ -37,6 +37,10 @@ final class AlterSecurity {
         List<AclFilter> filters = operation.getDeleteFiltersList().stream()
                 .map(SecurityMessages::filter)
                 .toList();
+        if (draft.image().featureLevel() < FeatureRange.KV && namesKeys(operation)) {
+            throw new IllegalArgumentException("an ACL for keys needs feature level " + FeatureRange.KV
+                    + "; upgrade all nodes, then raise the level");
+        }
         boolean keep =
                 operation.getKeepTransactionalIdAcls() && draft.image().featureLevel() >= FeatureRange.TRANSACTIONS;
         List<Acl> deleted = filters.isEmpty()
@@ -44,6 +48,9 @@ final class AlterSecurity {
                 : security(draft).acls().stream()
                         .filter(acl -> filters.stream()
                                 .anyMatch(filter -> filter.matches(acl)
+                                        && (operation.getDeleteKeyAcls()
+                                                || filter.namesKeys()
+                                                || acl.pattern().type() != Resource.Type.KEY)
                                         && (!keep
                                                 || filter.namesTransactionalIds()
                                                 || acl.pattern().type() != Resource.Type.TRANSACTIONAL_ID)))
@@ -67,6 +74,11 @@ final class AlterSecurity {
         SecurityResult.Builder result = SecurityResult.newBuilder();
         deleted.forEach(acl -> result.addDeletedAcls(SecurityMessages.toMessage(acl)));
         return new Administration.Result(AdministrativeResult.newBuilder().setAlterSecurity(result), deleted.size());
+    }
+
+    private static boolean namesKeys(SecurityOperation operation) {
+        return Stream.concat(operation.getCreateAclsList().stream(), operation.getDeleteFiltersList().stream())
+                .anyMatch(acl -> SecurityMessages.filter(acl).namesKeys());
     }
 
     private static void checkKnownToOlderVoters(SecurityOperation operation) {

@@ -81,13 +81,13 @@ public final class AlterTopicConfigs {
 
     private static Optional<String> validate(int featureLevel, TopicImage topic, ConfigChange change) {
         String key = change.getKey();
-        String fixed =
-                topic.name().equals(InternalTopics.TRANSACTION_STATE) && featureLevel >= FeatureRange.TRANSACTIONS
-                        ? InternalTopics.TRANSACTION_STATE_CONFIGS.get(key)
-                        : null;
+        String fixed = MetadataImage.isInternalTopic(topic.name(), featureLevel)
+                ? InternalTopics.fixedConfigs(topic.name()).get(key)
+                : null;
         if (fixed != null && !fixed.equals(change.getValue())) {
             return Optional.of(key + " of topic " + topic.name() + " is fixed at " + fixed
-                    + ", because another value could lose the outcome of a transaction");
+                    + ", because another value could lose "
+                    + (topic.name().equals(InternalTopics.KV) ? "keys or locks" : "the outcome of a transaction"));
         }
         Optional<TopicConfigKey> known = TopicConfigKey.named(key);
         if (known.isPresent() && known.get() == TopicConfigKey.DURABILITY) {

@@ -27,9 +27,11 @@ final class GrowOffsetsTopic {
     static Administration.Result decide(Draft draft, GrowOffsetsTopicOperation operation) {
         boolean transactions =
                 operation.getTransactionState() && draft.image().isInternalTopic(InternalTopics.TRANSACTION_STATE);
+        boolean kv = operation.getKv() && draft.image().isInternalTopic(InternalTopics.KV);
+        String other = kv ? InternalTopics.KV : InternalTopics.CONSUMER_OFFSETS;
         int started = draft.image()
                 .topics()
-                .named(transactions ? InternalTopics.TRANSACTION_STATE : InternalTopics.CONSUMER_OFFSETS)
+                .named(transactions ? InternalTopics.TRANSACTION_STATE : other)
                 .map(topic -> grow(draft, topic))
                 .orElse(0);
         return new Administration.Result(

@@ -76,19 +76,24 @@ final class NewTopic {
                 return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
             }
         }
-        if (name().equals(InternalTopics.TRANSACTION_STATE) && image.isInternalTopic(name()) && !suitsTransactions()) {
+        if (image.isInternalTopic(name()) && !suitsItsCoordinator()) {
             return refused(ErrorCode.POLICY_VIOLATION, InternalTopics.creationRefusal(name()));
         }
         return requested.getAssignmentsCount() > 0 ? validateAssignments() : validateCounts();
     }
 
-    /** A broker that has not yet applied the upgrade to feature level 10 still forwards a user's request. */
-    private boolean suitsTransactions() {
-        return partitionCount() <= TransactionalProducerIds.PARTITIONS_MAX
+    /** A broker that has not yet applied the feature level that reserves the name still forwards a user's request. */
+    private boolean suitsItsCoordinator() {
+        int partitionsMax = switch (name()) {
+            case InternalTopics.TRANSACTION_STATE -> TransactionalProducerIds.PARTITIONS_MAX;
+            case InternalTopics.KV -> 1;
+            default -> Integer.MAX_VALUE;
+        };
+        return partitionCount() <= partitionsMax
                 && requested
                         .getConfigsMap()
                         .entrySet()
-                        .containsAll(InternalTopics.TRANSACTION_STATE_CONFIGS.entrySet());
+                        .containsAll(InternalTopics.fixedConfigs(name()).entrySet());
     }
 
     /** The configs to store: those in the request, plus the current value of each default that is fixed at creation. */

@@ -92,13 +92,19 @@ final class UpdateFeatures {
                         + "; restart it with a version that supports that level first");
             }
         }
-        String reserved = InternalTopics.TRANSACTION_STATE;
-        if (MetadataImage.isInternalTopic(reserved, level)
-                && !image.isInternalTopic(reserved)
-                && image.topics().named(reserved).isPresent()) {
-            return refused("topic '" + reserved + "' exists, and feature level " + FeatureRange.TRANSACTIONS
-                    + " reserves its name for transactions; copy its records to another topic and delete it, or"
-                    + " upgrade only to level " + (FeatureRange.TRANSACTIONS - 1));
+        return checkUnused(image, level, InternalTopics.TRANSACTION_STATE, FeatureRange.TRANSACTIONS, "transactions")
+                .or(() -> checkUnused(image, level, InternalTopics.KV, FeatureRange.KV, "the key-value store"));
+    }
+
+    /** Rejects a level that reserves the name of a user's topic. */
+    private static Optional<FlotillaError> checkUnused(
+            MetadataImage image, int level, String topic, int reservedAt, String feature) {
+        if (level >= reservedAt
+                && image.featureLevel() < reservedAt
+                && image.topics().named(topic).isPresent()) {
+            return refused("topic '" + topic + "' exists, and feature level " + reservedAt + " reserves its name for "
+                    + feature + "; copy its records to another topic and delete it, or upgrade only to level "
+                    + (reservedAt - 1));
         }
         return Optional.empty();
     }

@@ -23,7 +23,7 @@ class UpdateFeaturesTest {
     void loweringTheFeatureLevelIsRejected() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(11);
+        assertThat(cluster.image().featureLevel()).isEqualTo(12);
     }
 
     @Test
@@ -40,15 +40,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(11)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(12)));
     }
 
     @Test
     void levelThatABrokerDoesNotSupportIsRejected() {
-        UpdateFeaturesResponse refused = update(12);
+        UpdateFeaturesResponse refused = update(13);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 11, not 12");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 12, not 13");
     }
 
     private UpdateFeaturesResponse update(int level) {

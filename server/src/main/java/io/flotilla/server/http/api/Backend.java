@@ -6,6 +6,7 @@ import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
 import io.flotilla.gateway.queue.QueueApi;
@@ -16,6 +17,7 @@ public record Backend(
         TransactApi transact,
         ConsumeApi consume,
         QueueApi queues,
+        KvApi kv,
         MetadataApi metadata,
         GroupApi groups,
         AdminApi admin,

@@ -18,6 +18,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -28,6 +29,9 @@ public final class HttpApi {
     private static final String RECORDS = "/v1/topics/{topic}/records";
     private static final String TRANSACTIONS = "/v1/transactions";
     private static final String RECEIVE = "/v1/groups/{group}/receive";
+    private static final String KEY = "/v1/kv/entry";
+    private static final String KEYS = "/v1/kv/entries";
+    private static final Set<String> UNDER_QUOTA = Set.of(RECORDS, TRANSACTIONS, RECEIVE, KEY, KEYS);
 
     private final HttpApiConfig config;
     private final boolean broker;
@@ -63,6 +67,10 @@ public final class HttpApi {
                 route("POST", TRANSACTIONS, List.of("encoding"), PublishRoutes::transact),
                 route("POST", RECEIVE, List.of("encoding"), call -> QueueRoutes.receive(call, longRequests)),
                 route("POST", "/v1/groups/{group}/acknowledge", List.of(), QueueRoutes::acknowledge),
+                route("GET", KEY, List.of("key", "encoding"), KvRoutes::get),
+                route("PUT", KEY, List.of("key", "if_revision", "encoding"), KvRoutes::put),
+                route("DELETE", KEY, List.of("key", "if_revision"), KvRoutes::delete),
+                route("GET", KEYS, KvRoutes.LIST_PARAMETERS, KvRoutes::list),
                 route("GET", "/v1/topics", List.of(), DescribeRoutes::topics),
                 route("GET", "/v1/topics/{topic}", List.of(), DescribeRoutes::topic),
                 route("POST", "/v1/topics", List.of(), AdminRoutes::createTopic),
@@ -102,13 +110,13 @@ public final class HttpApi {
                     open.add(exchange); // before the check, so that a drain misses no request
                     Backend running = check(exchange);
                     CallMemory memory = exchange.admit(running.budget());
-                    if (!method.equals("POST") && exchange.hasBody()) {
+                    if (!method.equals("POST") && !method.equals("PUT") && exchange.hasBody()) {
                         throw HttpException.invalid(
                                 400,
                                 "a " + method + " request takes no body; use query parameters, or POST to publish");
                     }
                     exchange.admit(caller);
-                    if (path.equals(RECORDS) || path.equals(TRANSACTIONS) || path.equals(RECEIVE)) {
+                    if (UNDER_QUOTA.contains(path)) {
                         applyQuota(
                                 exchange,
                                 caller,

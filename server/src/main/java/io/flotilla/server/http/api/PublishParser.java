@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.proto.v1.TransactTopic;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ final class PublishParser {
     private static final String TOPIC_EXAMPLE = "{\"topic\":\"t\",\"records\":[{\"value\":\"v\"}]}";
     private static final String TRANSACTION_EXAMPLE =
             "{\"transactional_id\":\"id\",\"sequence\":1,\"topics\":[" + TOPIC_EXAMPLE + "]}";
+    private static final String VALUE_EXAMPLE = "{\"value\":\"text\"}";
     private static final String BASE64 = "_base64";
     private static final List<String> REQUEST_FIELDS = List.of("records", "producer_token", "sequence", "timeout_ms");
     private static final List<String> TRANSACTION_FIELDS =
@@ -55,6 +57,22 @@ final class PublishParser {
     /** Throws an HttpException with the position of the first error. */
     static TransactRequest parseTransaction(ByteString body, boolean base64) {
         return BodyParser.parse(body, TRANSACTION_EXAMPLE, parser -> new PublishParser(parser, base64).transaction());
+    }
+
+    /** Parses the value of a key of the key-value store. */
+    static ByteString parseValue(ByteString body, boolean base64) {
+        return BodyParser.parse(body, VALUE_EXAMPLE, parser -> {
+            List<ByteString> given = new ArrayList<>();
+            var values = new PublishParser(parser, base64);
+            parser.object(
+                    List.of("value", "value_base64"),
+                    VALUE_EXAMPLE,
+                    name -> given.add(values.bytes(name, !given.isEmpty())));
+            if (given.isEmpty()) {
+                throw parser.invalid("value is missing; send " + VALUE_EXAMPLE);
+            }
+            return given.get(0);
+        });
     }
 
     private PublishRequest.Builder request() throws IOException {

@@ -86,7 +86,7 @@ final class PublishRoutes {
         }
     }
 
-    private static void recordQuota(ApiCall call, int bytes) {
+    static void recordQuota(ApiCall call, int bytes) {
         call.exchange().security().quotas().record(call.caller(), QuotaKey.Type.PRODUCER_BYTE_RATE, bytes);
     }
 

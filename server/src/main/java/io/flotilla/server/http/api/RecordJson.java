@@ -54,7 +54,7 @@ final class RecordJson {
         json.writeNumberField("timestamp_ms", record.getTimestampMs());
     }
 
-    private static void writeBytes(JsonGenerator json, String field, @Nullable ByteString bytes, boolean base64)
+    static void writeBytes(JsonGenerator json, String field, @Nullable ByteString bytes, boolean base64)
             throws IOException {
         if (bytes == null) {
             json.writeNullField(field);

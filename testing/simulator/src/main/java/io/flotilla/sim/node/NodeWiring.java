@@ -163,6 +163,7 @@ public final class NodeWiring {
             loops.add(new LoopDriver(process, made.groupLoop(), () -> {}));
         }
         loops.add(new LoopDriver(process, made.transactionLoop(), () -> {}));
+        loops.add(new LoopDriver(process, made.kvLoop(), () -> {}));
         List<ServerServiceDefinition> internal = new ArrayList<>(made.internalServices());
         internal.replaceAll(service -> env.network().wire().lateCalls().intercept(process, service));
         if (env.settings().voters().contains(node.id())) {

@@ -10,6 +10,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.api.HttpApi;
+import io.flotilla.system.support.HttpApiSpec;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.StubMember;
 import io.flotilla.system.support.StubMembers;

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.client.NewTopic;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.system.support.HttpApiSpec;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.FlotillaCluster;
 import java.io.IOException;

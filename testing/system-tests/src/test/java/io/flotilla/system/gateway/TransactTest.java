@@ -29,6 +29,7 @@ import io.flotilla.proto.v1.Subscribe;
 import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.proto.v1.TransactResponse;
 import io.flotilla.proto.v1.TransactTopic;
+import io.flotilla.system.support.HttpApiSpec;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;

@@ -55,7 +55,7 @@ class AuthorizationRulesTest {
     @RegisterExtension
     static final SecureCluster CLUSTER = new SecureCluster();
 
-    /** The name of the topic, the group and the transactional id. */
+    /** The name of the topic, the group, the transactional id and the key. */
     private static final String NAME = "subject";
 
     private static final String SASL_USER = "sasl";
@@ -97,6 +97,11 @@ class AuthorizationRulesTest {
             id.WRITE: TransactionService/InitTransactions, TransactionService/EndTransaction
             id.WRITE topic.WRITE: StreamService/Transact, LogService/Produce transactional
             id.WRITE group.READ topic.READ: GroupsService/CommitOffsets transactional
+            key.READ: KvService/Get, KvService/List, KvService/WatchKeys, KvService/DescribeStore
+            key.WRITE: KvService/Put, KvService/Delete, KvService/GrantLease, KvService/Lock, KvService/Unlock
+            key.READ key.WRITE: KvService/Txn
+            authenticated: KvService/KeepAlive, KvService/RevokeLease
+            id.WRITE key.WRITE: TransactionService/InitTransactions locked
             id.DESCRIBE: TransactionService/DescribeTransaction
             id.DESCRIBE shows=subject: TransactionService/ListTransactions
             cluster.DESCRIBE: MetadataService/DescribeQuorum, AdminService/ListPartitionReassignments
@@ -166,6 +171,8 @@ class AuthorizationRulesTest {
             topic.READ: GET /v1/topics/{topic}/records, GET /v1/topics/{topic}/offsets
             group.DESCRIBE: GET /v1/groups/{group}
             id.WRITE topic.WRITE: POST /v1/transactions
+            key.READ: GET /v1/kv/entry, GET /v1/kv/entries
+            key.WRITE: PUT /v1/kv/entry, DELETE /v1/kv/entry
             cluster.DESCRIBE: GET /metrics, GET /v1/cluster/log-dirs, GET /v1/cluster/traffic
             """);
 
@@ -199,6 +206,7 @@ class AuthorizationRulesTest {
             Resource resource = switch (need.substring(0, need.indexOf('.'))) {
                 case "topic" -> Resource.topic(NAME);
                 case "group" -> Resource.group(group);
+                case "key" -> Resource.key(NAME);
                 case "id" -> Resource.transactionalId(NAME);
                 default -> Resource.CLUSTER;
             };
@@ -345,13 +353,17 @@ class AuthorizationRulesTest {
 
     private static Reply http(TlsClient client, String route, String group) {
         String[] request = route.split(" ", 2);
-        String path =
-                request[1].replace("{topic}", NAME).replace("{group}", group).replace("{file}", "main.js");
+        String path = request[1]
+                .replace("{topic}", NAME)
+                .replace("{group}", group)
+                .replace("{file}", "main.js")
+                .replaceFirst("/entry$", "/entry?key=" + NAME);
         String json = switch (route) {
             case "POST /v1/topics" -> "{'name':'subject'}";
             case "POST /v1/topics/{topic}/records" -> "{'records':[{'value':'v'}]}";
             case "POST /v1/transactions" ->
                 "{'transactional_id':'subject','sequence':1,'topics':[{'topic':'subject','records':[{'value':'v'}]}]}";
+            case "PUT /v1/kv/entry" -> "{'value':'v'}";
             case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
             case "POST /v1/groups/{group}/receive" -> "{'topics':['subject']}";
             case "POST /v1/groups/{group}/acknowledge" -> "{'acknowledgements':[{}]}";
@@ -359,7 +371,11 @@ class AuthorizationRulesTest {
         };
         Scrape.Response response = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
         boolean admitted = response.status() == 200
-                || Stream.of("TOPIC_ALREADY_EXISTS", "COORDINATOR_LOAD_IN_PROGRESS", "the receipt is malformed")
+                || Stream.of(
+                                "TOPIC_ALREADY_EXISTS",
+                                "COORDINATOR_LOAD_IN_PROGRESS",
+                                "the receipt is malformed",
+                                "key 'subject' does not exist")
                         .anyMatch(response.body()::contains);
         Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
         if (response.status() == 401) {

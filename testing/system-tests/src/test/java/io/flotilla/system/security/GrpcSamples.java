@@ -69,6 +69,17 @@ final class GrpcSamples {
                     "CommitOffsets transactional",
                     "group: '$group' member_epoch: -1 offsets { topic { name: '$topic' } }"
                             + " transaction { transactional_id: '$topic' }"),
+            entry("Get", "key: '$topic'"),
+            entry("List", ""),
+            entry("WatchKeys", "key: '$topic'"),
+            entry("Put", "key: '$topic'"),
+            entry("Delete", "key: '$topic'"),
+            entry("Txn", "operations { add { key: '$topic' } }"),
+            entry("Lock", "name: '$topic' lease: 1 wait_ms: 0"),
+            entry("Unlock", "lock { name: '$topic' token: 1 }"),
+            entry(
+                    "InitTransactions locked",
+                    "transactional_id: '$topic' timeout_ms: 60000 lock { name: '$topic' token: 1 }"),
             entry("AddController", "node_id: 1 endpoint: '$raft'"),
             entry("RemoveController", "node_id: 9"),
             entry(

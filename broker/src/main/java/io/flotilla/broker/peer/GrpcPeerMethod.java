@@ -7,11 +7,9 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.internal.v1.ShareRequest;
-import io.flotilla.proto.internal.v1.ShareResponse;
-import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -20,26 +18,26 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Sends share requests over gRPC, and passes those for this broker straight to its handler. Does not own the channels.
+ * Calls a unary method on brokers over gRPC, and passes calls for this broker straight to its handler. Does not own the
+ * channels.
  *
  * @param timers times out local calls
  */
-public record GrpcSharePeers(
+public record GrpcPeerMethod<Q, R>(
+        MethodDescriptor<Q, R> method,
         int self,
-        Function<ShareRequest, CompletableFuture<ShareResponse>> local,
+        Function<Q, CompletableFuture<R>> local,
         ControlLoop timers,
         GrpcChannels channels,
-        Supplier<MetadataImage> image)
-        implements SharePeers {
+        Supplier<MetadataImage> image) {
+    /** Fails with a FlotillaException. Cancel the result to cancel the call. */
+    public CompletableFuture<R> call(int brokerId, Q message, long timeoutMs) {
 
-    @Override
-    public CompletableFuture<ShareResponse> call(int brokerId, ShareRequest.Builder request, long timeoutMs) {
-        MetadataImage now = image.get();
-        ShareRequest message = request.setClusterId(now.clusterId()).build();
         if (brokerId == self) {
             return callLocal(message, timeoutMs);
         }
-        return now.brokers()
+        return image.get()
+                .brokers()
                 .internalEndpoint(brokerId)
                 .map(endpoint -> callRemote(endpoint, message, timeoutMs))
                 .orElseGet(() -> CompletableFuture.failedFuture(FlotillaError.notApplied(
@@ -47,8 +45,8 @@ public record GrpcSharePeers(
                         .exception()));
     }
 
-    private CompletableFuture<ShareResponse> callLocal(ShareRequest request, long timeoutMs) {
-        CompletableFuture<ShareResponse> response = local.apply(request);
+    private CompletableFuture<R> callLocal(Q request, long timeoutMs) {
+        CompletableFuture<R> response = local.apply(request);
         ControlLoop.Timer timer = timers.after(
                 TimeUnit.MILLISECONDS.toNanos(timeoutMs),
                 () -> response.completeExceptionally(
@@ -58,17 +56,15 @@ public record GrpcSharePeers(
         return response;
     }
 
-    private CompletableFuture<ShareResponse> callRemote(Endpoint endpoint, ShareRequest request, long timeoutMs) {
-        var response = new CompletableFuture<ShareResponse>();
+    private CompletableFuture<R> callRemote(Endpoint endpoint, Q request, long timeoutMs) {
+        var response = new CompletableFuture<R>();
         ManagedChannel channel = channels.to(endpoint);
         // In the root context, so that the end of the client call that this thread is serving does not cancel it.
         io.grpc.Context.ROOT.run(() -> {
-            var call = channel.newCall(
-                    ShareServiceGrpc.getShareMethod(),
-                    CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS));
+            var call = channel.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS));
             ClientCalls.asyncUnaryCall(call, request, new StreamObserver<>() {
                 @Override
-                public void onNext(ShareResponse value) {
+                public void onNext(R value) {
                     response.complete(value);
                 }
 

@@ -1,4 +1,4 @@
-package io.flotilla.system.gateway;
+package io.flotilla.system.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,14 +17,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Checks HTTP traffic against the OpenAPI file. Unlike a client, it also rejects fields that the file lacks. */
-final class HttpApiSpec {
+public final class HttpApiSpec {
     private static final String LOCATION = "memory:/openapi.json";
     private static final String JSON_SCHEMA = "/content/application~1json/schema";
 
     private final JsonNode document;
     private final SchemaRegistry schemas;
 
-    HttpApiSpec(String yaml) throws IOException {
+    public HttpApiSpec(String yaml) throws IOException {
         document = new YAMLMapper().readTree(yaml);
         document.findParents("properties").forEach(schema -> ((ObjectNode) schema).put("additionalProperties", false));
         schemas = SchemaRegistry.withDialect(
@@ -32,7 +32,7 @@ final class HttpApiSpec {
     }
 
     /** The query parameters of each operation, by "METHOD path". */
-    Map<String, Set<String>> operations() {
+    public Map<String, Set<String>> operations() {
         Map<String, Set<String>> operations = new TreeMap<>();
         document.get("paths")
                 .forEachEntry((path, item) -> item.forEachEntry((method, operation) -> {
@@ -50,11 +50,11 @@ final class HttpApiSpec {
         return operations;
     }
 
-    void checkRequest(String path, JsonNode body) {
+    public void checkRequest(String path, JsonNode body) {
         check(operation("POST", path) + "/requestBody", body);
     }
 
-    void checkResponse(String method, String path, int status, JsonNode body) {
+    public void checkResponse(String method, String path, int status, JsonNode body) {
         String response = operation(method, path) + "/responses/" + (status == 200 ? "200" : "default");
         check(document.at(response + "/$ref").asText("#" + response).substring(1), body);
     }

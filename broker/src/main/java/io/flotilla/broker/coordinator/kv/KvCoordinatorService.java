@@ -1,0 +1,181 @@
+package io.flotilla.broker.coordinator.kv;
+
+import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
+import io.flotilla.broker.coordinator.runtime.InternalTopic;
+import io.flotilla.broker.kv.KeyRange;
+import io.flotilla.broker.kv.Keys;
+import io.flotilla.broker.kv.KvCaller;
+import io.flotilla.broker.kv.KvSettings;
+import io.flotilla.broker.metadata.MetadataChange;
+import io.flotilla.broker.metadata.MetadataListener;
+import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.proto.internal.v1.KvRequest;
+import io.flotilla.proto.internal.v1.KvResponse;
+import io.flotilla.proto.internal.v1.LockPlace;
+import io.flotilla.proto.v1.DescribeStoreResponse;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the key-value store while this broker leads its partition. The broker that forwards a request has validated
+ * and authorized it; this one only filters listings and watches. Thread-safe; never blocks.
+ */
+public final class KvCoordinatorService implements MetadataListener {
+    public static final InternalTopic TOPIC = new InternalTopic(InternalTopics.KV, "key", FeatureRange.KV);
+
+    private static final int WAITING_MAX = 50_000;
+
+    private final CoordinatorRuntime.Ports ports;
+    private final CoordinatorRuntime<KvStateMachine> runtime;
+    private final Authorizer authorizer;
+    private final LongAdder expiredLeases = new LongAdder();
+
+    /** @param waiting the watches and lock requests that wait for a change */
+    public record Usage(DescribeStoreResponse store, int waiting) {}
+
+    public KvCoordinatorService(CoordinatorRuntime.Ports ports, KvSettings settings, Authorizer authorizer) {
+        this.ports = ports;
+        this.authorizer = authorizer;
+        this.runtime = new CoordinatorRuntime<>(
+                ports,
+                log -> new KvStateMachine(settings, log, ports.clock(), expiredLeases, this::onDeadlineChanged),
+                change -> false);
+    }
+
+    private void onDeadlineChanged() {
+        runtime.notifyShard("", CoordinatorShard::onDeadlineChanged);
+    }
+
+    @Override
+    public void onChange(MetadataChange change) {
+        runtime.onChange(change);
+    }
+
+    /** See {@link CoordinatorRuntime#stop}. */
+    public void stop(Runnable onStopped) {
+        runtime.stop(onStopped);
+    }
+
+    /** Empty unless this broker has loaded the store. */
+    public CompletableFuture<List<Usage>> usage() {
+        return runtime.inspect(state -> List.of(new Usage(state.core.describe(), state.waiting.size())));
+    }
+
+    public long expiredLeases() {
+        return expiredLeases.sum();
+    }
+
+    /** Fails with a FlotillaException. A request that is cancelled before it runs has no effect. */
+    public CompletableFuture<KvResponse> handle(KvRequest request) {
+        var call = new Call(request);
+        runtime.withPartition(0, shard -> call.submit(shard, request), call::onFailure);
+        return call.response;
+    }
+
+    private final class Call implements ResultCallback<KvResponse> {
+        final CompletableFuture<KvResponse> response = new CompletableFuture<>();
+
+        private final KvCaller caller;
+        private final long waitEndNanos;
+
+        Call(KvRequest request) {
+            var context = new CallContext(request.getPrincipal(), "", request.getHost(), "", Long.MAX_VALUE, "");
+            this.caller = new KvCaller(
+                    request.getPrincipal(),
+                    authorizer.isUnrestricted(request.getPrincipal()),
+                    key -> authorizer.allows(context, AclOperation.READ, Resource.key(key)));
+            this.waitEndNanos = ports.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(request.getWaitMs());
+        }
+
+        void submit(CoordinatorShard<KvStateMachine> shard, KvRequest request) {
+            if (!response.isDone()) {
+                shard.submit(state -> run(shard, state, request), this);
+            }
+        }
+
+        private CoordinatorResult<KvResponse> run(
+                CoordinatorShard<KvStateMachine> shard, KvStateMachine state, KvRequest request) {
+            long nowNanos = ports.clock().nanos();
+            boolean mayWait = nowNanos < waitEndNanos;
+            KvResponse result;
+            try {
+                authorizer.requireReady(caller.principal());
+                if (mayWait && request.getWaitMs() > 0 && state.waiting.size() >= WAITING_MAX) {
+                    return CoordinatorResult.rejected(FlotillaError.notApplied(
+                            ErrorCode.OVERLOADED,
+                            WAITING_MAX + " watches and lock requests are waiting, which is the limit; retry later"));
+                }
+                result = state.core.handle(request, caller, nowNanos);
+            } catch (FlotillaException e) {
+                return CoordinatorResult.rejected(e.error());
+            }
+            KeyRange awaited = mayWait ? awaited(request, result) : null;
+            if (awaited == null) {
+                return CoordinatorResult.of(state.core.takeRecords(), withLeader(result));
+            }
+            // Resumes in a later task, so that the response waits for the commit of the change that woke it.
+            state.waiting.add(
+                    awaited,
+                    waitEndNanos,
+                    revision -> ports.loop().execute(() -> submit(shard, resumed(request, revision))),
+                    this::onFailure);
+            return new CoordinatorResult<>(state.core.takeRecords(), laterResponse -> {});
+        }
+
+        @Override
+        public void onResult(KvResponse result) {
+            response.complete(result);
+        }
+
+        @Override
+        public void onFailure(FlotillaError error) {
+            response.completeExceptionally(error.exception());
+        }
+    }
+
+    /** What a poll without events or a queued lock request waits for; null for any other response. */
+    private static @Nullable KeyRange awaited(KvRequest request, KvResponse response) {
+        if (response.hasPoll()
+                && response.getPoll().getEventsCount() == 0
+                && !response.getPoll().getMore()) {
+            return KeyRange.of(request.getPoll());
+        }
+        LockPlace place = response.getLock();
+        return place.getToken() == 0 || place.getHeld()
+                ? null
+                : new KeyRange(Keys.lockKey(request.getLock().getRequest().getName(), place.getToken()), false);
+    }
+
+    /** A poll skips the changes that did not wake it, so that they cannot push it out of the history. */
+    private static KvRequest resumed(KvRequest request, long unchangedUntil) {
+        KvRequest.Builder next = request.toBuilder();
+        if (request.hasPoll()) {
+            next.getPollBuilder().setAfterRevision(unchangedUntil);
+        } else {
+            next.getLockBuilder().setCheckOnly(true);
+        }
+        return next.build();
+    }
+
+    private KvResponse withLeader(KvResponse response) {
+        return response.hasDescribe()
+                ? response.toBuilder()
+                        .setDescribe(response.getDescribe().toBuilder().setLeaderId(ports.brokerId()))
+                        .build()
+                : response;
+    }
+}

@@ -1,0 +1,16 @@
+package io.flotilla.broker.kv;
+
+import java.util.function.Predicate;
+
+/**
+ * The client of a request.
+ *
+ * @param superUser may use the leases of other principals
+ * @param mayRead selects the keys that listings and watches show
+ */
+public record KvCaller(String principal, boolean superUser, Predicate<String> mayRead) {
+    /** Makes a request id unique among all principals. */
+    String qualify(String requestId) {
+        return principal.length() + ":" + principal + requestId;
+    }
+}

@@ -1,0 +1,48 @@
+package io.flotilla.client;
+
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.proto.v1.LockToken;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A lock that a lease holds. A pause can outlast the lease without this process noticing in time, so pass the
+ * {@link #token} to whatever the lock protects. Thread-safe. Closing it releases the lock.
+ */
+public final class KvLock implements AutoCloseable {
+    final CompletableFuture<FlotillaError> lost = new CompletableFuture<>();
+
+    private final KvLease lease;
+    private final LockToken message;
+
+    KvLock(KvLease lease, LockToken message) {
+        this.lease = lease;
+        this.message = message;
+    }
+
+    public String name() {
+        return message.getName();
+    }
+
+    /** The fencing token: higher for each later holder. */
+    public long token() {
+        return message.getToken();
+    }
+
+    /**
+     * Completes with the reason when the lease is lost or closed, or the lock's key is deleted. See
+     * {@link KvLease#lost}.
+     */
+    public CompletableFuture<FlotillaError> lost() {
+        return lost.copy();
+    }
+
+    LockToken message() {
+        return message;
+    }
+
+    /** @throws FlotillaException if no broker responds; the lock is then released when its lease ends */
+    @Override
+    public void close() {
+        lease.unlock(this);
+    }
+}

@@ -1,0 +1,220 @@
+package io.flotilla.client.internal.rpc;
+
+import io.flotilla.client.internal.routing.Backoff;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.Outcome;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.v1.DescribeStoreRequest;
+import io.flotilla.proto.v1.DescribeStoreResponse;
+import io.flotilla.proto.v1.GetRequest;
+import io.flotilla.proto.v1.GetResponse;
+import io.flotilla.proto.v1.GrantLeaseRequest;
+import io.flotilla.proto.v1.GrantLeaseResponse;
+import io.flotilla.proto.v1.KeepAliveRequest;
+import io.flotilla.proto.v1.KeepAliveResponse;
+import io.flotilla.proto.v1.KvServiceGrpc;
+import io.flotilla.proto.v1.ListRequest;
+import io.flotilla.proto.v1.ListResponse;
+import io.flotilla.proto.v1.LockRequest;
+import io.flotilla.proto.v1.LockResponse;
+import io.flotilla.proto.v1.RevokeLeaseRequest;
+import io.flotilla.proto.v1.RevokeLeaseResponse;
+import io.flotilla.proto.v1.TxnRequest;
+import io.flotilla.proto.v1.TxnResponse;
+import io.flotilla.proto.v1.UnlockRequest;
+import io.flotilla.proto.v1.UnlockResponse;
+import io.flotilla.proto.v1.WatchKeysRequest;
+import io.flotilla.proto.v1.WatchKeysResponse;
+import io.grpc.CallOptions;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.ClientCalls;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Blocking calls of the key-value store, retried across brokers. Thread-safe. */
+public final class KvCalls {
+    public static final Method<GetRequest, GetResponse> GET = new Method<>(KvServiceGrpc.getGetMethod());
+    public static final Method<ListRequest, ListResponse> LIST = new Method<>(KvServiceGrpc.getListMethod());
+    public static final Method<TxnRequest, TxnResponse> TXN = new Method<>(KvServiceGrpc.getTxnMethod());
+    public static final Method<GrantLeaseRequest, GrantLeaseResponse> GRANT_LEASE =
+            new Method<>(KvServiceGrpc.getGrantLeaseMethod());
+    public static final Method<KeepAliveRequest, KeepAliveResponse> KEEP_ALIVE =
+            new Method<>(KvServiceGrpc.getKeepAliveMethod());
+    public static final Method<RevokeLeaseRequest, RevokeLeaseResponse> REVOKE_LEASE =
+            new Method<>(KvServiceGrpc.getRevokeLeaseMethod());
+    public static final Method<LockRequest, LockResponse> LOCK = new Method<>(KvServiceGrpc.getLockMethod());
+    public static final Method<UnlockRequest, UnlockResponse> UNLOCK = new Method<>(KvServiceGrpc.getUnlockMethod());
+    public static final Method<DescribeStoreRequest, DescribeStoreResponse> DESCRIBE_STORE =
+            new Method<>(KvServiceGrpc.getDescribeStoreMethod());
+
+    /** A broker retries by itself while the store fails over. After this long, the broker may be the problem. */
+    public static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final ChannelPool channels;
+    private final Supplier<List<Endpoint>> brokers;
+    private final Supplier<Backoff> backoffs;
+    private final Clock clock;
+    private final AtomicInteger current;
+
+    /** A unary method of KvService, for callers that do not know gRPC. */
+    public record Method<Q, R>(MethodDescriptor<Q, R> descriptor) {}
+
+    /** @param first selects the broker to start with */
+    public KvCalls(
+            ChannelPool channels,
+            Supplier<List<Endpoint>> brokers,
+            Supplier<Backoff> backoffs,
+            Clock clock,
+            int first) {
+        this.channels = channels;
+        this.brokers = brokers;
+        this.backoffs = backoffs;
+        this.clock = clock;
+        this.current = new AtomicInteger(first);
+    }
+
+    /**
+     * Throws a FlotillaException, whose outcome is UNKNOWN if any attempt may have been applied.
+     *
+     * @param requests gives the request of each attempt; it must be safe to repeat
+     */
+    public <Q, R> R call(Method<Q, R> method, Supplier<Q> requests, long attemptNanos, long deadlineNanos) {
+        Backoff backoff = backoffs.get();
+        boolean inDoubt = false;
+        while (true) {
+            int index = current.get();
+            FlotillaError error;
+            try {
+                CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(
+                        Math.min(attemptNanos, deadlineNanos - clock.nanos()), TimeUnit.NANOSECONDS);
+                return ClientCalls.blockingUnaryCall(
+                        channels.to(broker(index)), method.descriptor(), options, requests.get());
+            } catch (StatusRuntimeException e) {
+                error = onFailure(index, e);
+            }
+            inDoubt |= error.outcome() == Outcome.UNKNOWN;
+            long pauseNanos = backoff.nextNanos(error);
+            if (!error.code().mayPass() || deadlineNanos - clock.nanos() <= pauseNanos || !pause(pauseNanos)) {
+                throw (inDoubt ? FlotillaError.unknown(error.code(), error.message()) : error).exception();
+            }
+        }
+    }
+
+    private Endpoint broker(int index) {
+        List<Endpoint> known = brokers.get();
+        return known.get(Math.floorMod(index, known.size()));
+    }
+
+    private FlotillaError onFailure(int index, Exception failure) {
+        FlotillaError error = StatusErrors.ofFailure(failure);
+        if (error.code().mayPass()) {
+            channels.discardUnlessReady(broker(index));
+            current.compareAndSet(index, index + 1);
+        }
+        return error;
+    }
+
+    /** False if the thread is interrupted. */
+    private static boolean pause(long nanos) {
+        LockSupport.parkNanos(nanos);
+        return !Thread.currentThread().isInterrupted();
+    }
+
+    /** Opens no call until the first read. */
+    public Watch watch() {
+        return new Watch();
+    }
+
+    /** A WatchKeys call that is opened again after a failure. One thread, except for {@link #close}. */
+    public final class Watch {
+        /** A broker responds every 5 s, and reports an outage of the store after 15 s. */
+        private static final long SILENCE_NANOS = 20_000_000_000L;
+
+        private final Backoff backoff = backoffs.get();
+        private volatile @Nullable BlockingClientCall<?, WatchKeysResponse> call;
+        private volatile boolean closed;
+        private int index;
+        private long heardNanos;
+
+        /**
+         * Returns null on timeout or once closed. Throws a FlotillaException if a retry cannot help.
+         *
+         * @param requests gives the request whenever a call is opened
+         */
+        public @Nullable WatchKeysResponse read(Supplier<WatchKeysRequest> requests, long deadlineNanos) {
+            do {
+                BlockingClientCall<?, WatchKeysResponse> open = call == null ? open(requests.get()) : call;
+                try {
+                    long silenceLeftNanos = Math.max(0, heardNanos + SILENCE_NANOS - clock.nanos());
+                    WatchKeysResponse response = closed
+                            ? null
+                            : open.read(
+                                    Math.max(1, Math.min(silenceLeftNanos, deadlineNanos - clock.nanos())),
+                                    TimeUnit.NANOSECONDS);
+                    if (response != null) {
+                        heardNanos = clock.nanos();
+                        backoff.reset();
+                        return response;
+                    }
+                    reopenAfter(Status.UNAVAILABLE.asException(), deadlineNanos);
+                } catch (TimeoutException e) {
+                    if (clock.nanos() - heardNanos >= SILENCE_NANOS) {
+                        reopenAfter(Status.UNAVAILABLE.asException(), deadlineNanos);
+                    }
+                } catch (StatusException e) {
+                    reopenAfter(e, deadlineNanos);
+                } catch (InterruptedException e) {
+                    Thread.currentThread().interrupt();
+                    throw FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, "interrupted while watching")
+                            .exception();
+                }
+            } while (!closed && deadlineNanos - clock.nanos() > 0);
+            return null;
+        }
+
+        private BlockingClientCall<?, WatchKeysResponse> open(WatchKeysRequest request) {
+            index = current.get();
+            heardNanos = clock.nanos();
+            var opened = ClientCalls.blockingV2ServerStreamingCall(
+                    channels.to(broker(index)), KvServiceGrpc.getWatchKeysMethod(), CallOptions.DEFAULT, request);
+            call = opened;
+            return opened;
+        }
+
+        private void reopenAfter(StatusException failure, long deadlineNanos) {
+            cancel();
+            if (!closed) {
+                FlotillaError error = onFailure(index, failure);
+                if (!error.code().mayPass()) {
+                    throw error.exception();
+                }
+                pause(Math.min(backoff.nextNanos(error), deadlineNanos - clock.nanos()));
+            }
+        }
+
+        private void cancel() {
+            BlockingClientCall<?, WatchKeysResponse> open = call;
+            call = null;
+            if (open != null) {
+                open.cancel("the watch has ended", null);
+            }
+        }
+
+        public void close() {
+            closed = true;
+            cancel();
+        }
+    }
+}

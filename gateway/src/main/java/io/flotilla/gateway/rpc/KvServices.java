@@ -1,0 +1,53 @@
+package io.flotilla.gateway.rpc;
+
+import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
+import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.kv.KvApi;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.time.Clock;
+import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
+import io.flotilla.proto.v1.KvServiceGrpc;
+import io.grpc.ServerServiceDefinition;
+import java.util.function.Consumer;
+
+/** Serves the key-value store over gRPC. */
+public final class KvServices {
+    private KvServices() {}
+
+    public static ServerServiceDefinition forClients(KvApi kv, ConsumeApi streams, String listener, Clock clock) {
+        return new ServiceBuilder(KvServiceGrpc.getServiceDescriptor(), listener, clock)
+                        .unary(KvServiceGrpc.getGetMethod(), kv::get)
+                        .unary(KvServiceGrpc.getListMethod(), kv::list)
+                        .unary(KvServiceGrpc.getPutMethod(), kv::put)
+                        .unary(KvServiceGrpc.getDeleteMethod(), kv::delete)
+                        .unary(KvServiceGrpc.getTxnMethod(), kv::txn)
+                        .stream(
+                                KvServiceGrpc.getWatchKeysMethod(),
+                                (call, caller) -> new ServerStreamCall<>(
+                                        call, (request, sink) -> streams.watch(kv, request, caller, sink)))
+                        .unary(KvServiceGrpc.getGrantLeaseMethod(), kv::grant)
+                        .unary(KvServiceGrpc.getKeepAliveMethod(), kv::keepAlive)
+                        .unary(KvServiceGrpc.getRevokeLeaseMethod(), kv::revoke)
+                        .cancellable(KvServiceGrpc.getLockMethod(), kv::lock)
+                        .unary(KvServiceGrpc.getUnlockMethod(), kv::unlock)
+                        .unary(KvServiceGrpc.getDescribeStoreMethod(), (request, caller) -> kv.describe(caller))
+                        .build();
+    }
+
+    /**
+     * For the internal listener only.
+     *
+     * @param checkCluster throws a FlotillaException for the id of another cluster
+     */
+    public static ServerServiceDefinition forPeers(
+            KvCoordinatorService store, Consumer<String> checkCluster, Clock clock) {
+        return new ServiceBuilder(
+                        KvStoreServiceGrpc.getServiceDescriptor(), BrokerRegistration.INTERNAL_LISTENER, clock)
+                .cancellable(KvStoreServiceGrpc.getKvMethod(), (request, caller) -> {
+                    checkCluster.accept(request.getClusterId());
+                    return store.handle(request);
+                })
+                .build();
+    }
+}

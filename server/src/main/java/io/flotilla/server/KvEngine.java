@@ -1,0 +1,91 @@
+package io.flotilla.server;
+
+import io.flotilla.broker.api.InternalTopicCreator;
+import io.flotilla.broker.api.InternalTopicGrower;
+import io.flotilla.broker.api.RevisionWaiter;
+import io.flotilla.broker.api.kv.KvRouter;
+import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.InternalTopic;
+import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
+import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.broker.metadata.MetadataListener;
+import io.flotilla.broker.partition.loop.LoopSettings;
+import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.peer.GrpcControllerForwarder;
+import io.flotilla.broker.peer.GrpcPeerMethod;
+import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
+import java.util.function.Supplier;
+
+/** The key-value store with its event loop, for when this broker leads it. Stopped before the partitions. */
+final class KvEngine {
+    private static final InternalTopic TOPIC = KvCoordinatorService.TOPIC;
+
+    final PartitionLoop loop;
+    final KvCoordinatorService store;
+    final KvRouter router;
+
+    private final BrokerContext base;
+
+    /** Separate from the broker's other channels, so that renewals do not wait behind replicated batches. */
+    private final GrpcChannels channels;
+
+    /** @param topicCreator the result of {@link #topicCreator}, once it exists */
+    KvEngine(BrokerContext base, Supplier<InternalTopicCreator> topicCreator) {
+        this.base = base;
+        this.loop = new PartitionLoop(LoopSettings.defaults(), base.clock);
+        this.channels = new GrpcChannels(base.ports.channels());
+        var locator = new CoordinatorLocator(TOPIC, base.image, base.image);
+        this.store = new KvCoordinatorService(
+                new CoordinatorRuntime.Ports(
+                        base.config.nodeId(),
+                        loop,
+                        base.clock,
+                        PartitionShardLog.factory(TOPIC, base.registry::find, base.ports.readers(), base.clock),
+                        locator),
+                base.config.kv().store(),
+                base.security.authorizer());
+        var method = new GrpcPeerMethod<>(
+                KvStoreServiceGrpc.getKvMethod(),
+                base.config.nodeId(),
+                store::handle,
+                base.ports.lookups(),
+                channels,
+                base.image);
+        this.router = new KvRouter(
+                () -> topicCreator.get().ensureExists(),
+                locator,
+                (broker, request, timeoutMs) -> method.call(
+                        broker,
+                        request.setClusterId(base.image.get().clusterId()).build(),
+                        timeoutMs));
+    }
+
+    InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {
+        return new InternalTopicCreator(
+                TOPIC,
+                controller,
+                revisions,
+                base.image,
+                new InternalTopicCreator.Environment(base.clock, base.ports.uuids()),
+                new InternalTopicCreator.Settings(1, base.config.kv().replicationFactor()));
+    }
+
+    MetadataListener topicGrower() {
+        return new InternalTopicGrower(
+                TOPIC,
+                new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller),
+                base.ports.metadataLoop(),
+                base.config.kv().replicationFactor());
+    }
+
+    /** Fails the pending requests, then closes the loop. */
+    void stop() {
+        store.stop(loop::close);
+    }
+
+    void close() {
+        channels.close();
+    }
+}

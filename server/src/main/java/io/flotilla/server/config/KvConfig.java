@@ -1,0 +1,18 @@
+package io.flotilla.server.config;
+
+import io.flotilla.broker.kv.KvSettings;
+
+/**
+ * The settings of the key-value store.
+ *
+ * @param replicationFactor of its topic, at the creation; 0 means min(3, brokers)
+ */
+public record KvConfig(KvSettings store, int replicationFactor) {
+    static KvConfig of(ServerProperties properties) {
+        return new KvConfig(
+                new KvSettings(
+                        properties.longNumber(ServerKey.KV_MAX_BYTES),
+                        properties.longNumber(ServerKey.KV_HISTORY_MAX_BYTES)),
+                properties.number(ServerKey.KV_REPLICATION_FACTOR));
+    }
+}
