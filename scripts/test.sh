@@ -15,7 +15,7 @@
 #   --fast           leave out the smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
-#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 with share groups
+#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 each for queues and keys
 #   --mutants        also check that the simulator catches known bugs, for three and a half minutes
 #   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker, Flink and a comparison with a Kafka broker
 #   --packages       the full suite, then build the packages from the last commit and install them (check-packages.sh)
@@ -115,7 +115,7 @@ maven() {
 # Filters Maven's output down to modules, test classes, errors and the messages of failed tests.
 progress() {
   local line failing=false class='Tests run: ([0-9]+),.* Time elapsed: ([0-9.]+ s) -- in (.*)'
-  local story='^(scenario|ready|kill|acks|txns|jobs|gap|recovery|fault|leaders|outage|target|errors|expected|report|anomaly|verdict|kept|base:|image:) ?'
+  local story='^(scenario|ready|kill|acks|txns|jobs|kv|gap|recovery|fault|leaders|outage|target|errors|expected|report|anomaly|verdict|kept|base:|image:) ?'
   local module='^.INFO. Building (flotilla-[a-z-]+) .*(.[0-9]+/[0-9]+.)$'
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then
@@ -275,6 +275,7 @@ if $console; then step "web console and monitoring files" logged scripts/check-c
 if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
 if $full; then step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"; fi
 if $full; then step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"; fi
+if $full; then step "simulator: kv" logged scripts/simulate.sh --kv --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"; fi
 if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}" "${mutant_options[@]}"; fi
 # About half of them are caught in this time.
 if $mutants && ! $all; then step "mutants for 3.5 minutes" logged scripts/mutants.sh --minutes 3.5 --least 15; fi

@@ -31,6 +31,7 @@ public enum AnomalyKind {
     ACCEPTED_REDELIVERY("a job was delivered to a request that began after its acceptance was confirmed"),
     KEY_ORDER("a job was delivered before the previous job of its key was finished"),
     UNDRAINED_QUEUE("a queue did not become empty after the faults and the load had stopped"),
+    NONLINEARIZABLE("a call of the key-value store returned what no order of the calls explains"),
     UNAVAILABLE("a partition did not resume during a fault that it must survive, or after the last fault"),
     CLIENT_ERROR("a client reported an error in a scenario that allows none"),
     FLAPPING("leadership changed more often than the scenario allows"),

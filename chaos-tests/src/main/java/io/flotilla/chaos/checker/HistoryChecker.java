@@ -31,6 +31,7 @@ public final class HistoryChecker {
         Groups.check(history, findings);
         Optional<String> transactions = Transactions.check(history, findings);
         List<String> queues = QueueRules.check(history, findings);
+        Optional<String> kv = KvRules.check(ops, findings);
         Availability availability = new Availability(history);
         availability.check(history, findings);
         Expectations.check(history, statistics, findings);
@@ -47,6 +48,6 @@ public final class HistoryChecker {
                 .filter(anomaly -> !legal.contains(anomaly.kind()))
                 .toList();
         return new Verdict(
-                counts, expected, examples, statistics, availability, history.clientErrors(), transactions, queues);
+                counts, expected, examples, statistics, availability, history.clientErrors(), transactions, queues, kv);
     }
 }

@@ -19,6 +19,7 @@ import java.util.StringJoiner;
  * @param examples the first few anomalies of each kind
  * @param transactions how many had each outcome; empty without a transactional workload
  * @param queues for each queue workload, how many jobs had each outcome
+ * @param kv how many calls of the key-value store were checked; empty without any
  */
 public record Verdict(
         Map<AnomalyKind, Integer> counts,
@@ -28,7 +29,8 @@ public record Verdict(
         Availability availability,
         List<Op> clientErrors,
         Optional<String> transactions,
-        List<String> queues) {
+        List<String> queues,
+        Optional<String> kv) {
     private static final double SECOND = 1e9;
 
     public boolean holds() {
@@ -43,6 +45,7 @@ public record Verdict(
                 statistics.acked(), statistics.unknown(), statistics.notApplied(), statistics.reads());
         transactions.ifPresent(outcomes -> out.printf("txns        %s%n", outcomes));
         queues.forEach(outcomes -> out.printf("jobs        %s%n", outcomes));
+        kv.ifPresent(calls -> out.printf("kv          %s%n", calls));
         out.printf(
                 "gap         longest between two acks of one partition: %.2f s (%s, at %.1f s)%n",
                 gap.nanos() / SECOND, gap.key(), gap.beganNanos() / SECOND);

@@ -24,6 +24,9 @@ public final class DriverContainer implements AutoCloseable {
     private static final String STOP_FILE = "/var/lib/flotilla/end";
     private static final String JAR = "/opt/flotilla/workload.jar";
 
+    /** Has the clients of the key-value store. */
+    private static final String SIMULATOR_JAR = "/opt/flotilla/simulator.jar";
+
     /** Runs WorkloadCommand directly: the other chaos subcommands do not link against an earlier release's jars. */
     private static final List<String> JAVA = List.of(
             "java",
@@ -33,7 +36,7 @@ public final class DriverContainer implements AutoCloseable {
             "-XX:SharedArchiveFile=/opt/flotilla/classes.jsa",
             "-Dlogback.configurationFile=logback-workload.xml",
             "-cp",
-            "/opt/flotilla/lib/*:" + JAR,
+            "/opt/flotilla/lib/*:" + JAR + ":" + SIMULATOR_JAR,
             WorkloadCommand.class.getName());
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
@@ -54,15 +57,16 @@ public final class DriverContainer implements AutoCloseable {
                 .withNetwork(network.network())
                 .withLabel(ContainerNode.LABEL, "driver")
                 .withCreateContainerCmdModifier(create -> create.withEntrypoint(JAVA))
-                .withCopyFileToContainer(MountableFile.forHostPath(harness(), 0644), JAR)
+                .withCopyFileToContainer(MountableFile.forHostPath(jar("flotilla-chaos-tests"), 0644), JAR)
+                .withCopyFileToContainer(MountableFile.forHostPath(jar("flotilla-simulator"), 0644), SIMULATOR_JAR)
                 .withFileSystemBind(this.history.toString(), HISTORY, BindMode.READ_WRITE)
                 .withCommand(command.toArray(String[]::new))
                 .waitingFor(Wait.forLogMessage(".*" + WorkloadCommand.UNDER_WAY + ".*\\n", 1)
                         .withStartupTimeout(START_TIMEOUT));
     }
 
-    /** The jar of this module, which the image does not hold. */
-    private static Path harness() {
+    /** The jar of a module that the image does not hold. */
+    private static Path jar(String module) {
         try {
             Path self = Path.of(DriverContainer.class
                     .getProtectionDomain()
@@ -71,12 +75,13 @@ public final class DriverContainer implements AutoCloseable {
                     .toURI());
             Path lib = Files.isDirectory(self) ? self.resolveSibling("flotilla").resolve("lib") : self.getParent();
             try (var files = Files.list(lib)) {
-                return files.filter(file -> file.getFileName().toString().matches("flotilla-chaos-tests.*\\.jar"))
+                return files.filter(file -> file.getFileName().toString().matches(module + ".*\\.jar"))
                         .findFirst()
-                        .orElseThrow(() -> new NoSuchFileException(lib + "/flotilla-chaos-tests.jar"));
+                        .orElseThrow(() -> new NoSuchFileException(lib + "/" + module + ".jar"));
             }
         } catch (IOException | URISyntaxException e) {
-            throw new IllegalStateException("cannot find the jar of this module; run: mvn -q package -DskipTests", e);
+            throw new IllegalStateException(
+                    "cannot find the jar of " + module + "; run: mvn -q package -DskipTests", e);
         }
     }
 

@@ -63,6 +63,13 @@ public enum Target {
             return new Victim(coordinator(admin, InternalTopics.CONSUMER_OFFSETS, group), "coordinator of " + group);
         }
     },
+    /** The leader of the key-value store. */
+    KV_LEADER {
+        @Override
+        public Victim find(Admin admin, String topic, RandomGenerator random) {
+            return new Victim(coordinator(admin, InternalTopics.KV, ""), "leader of the key-value store");
+        }
+    },
     /** A broker that coordinates neither of those groups. Every broker serves a worker of each. */
     SERVING_BROKER {
         @Override

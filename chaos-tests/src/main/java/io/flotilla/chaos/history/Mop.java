@@ -68,6 +68,13 @@ public sealed interface Mop {
         public static final String CONTROLLER = "controller";
     }
 
+    /**
+     * A finished call of the key-value store, with its messages in protobuf's text format.
+     *
+     * @param response in braces; empty if the call failed
+     */
+    record KvCall(String method, String request, String response, boolean notApplied, long startNanos) implements Mop {}
+
     /** The node that a fault hits. */
     record Node(int node) implements Mop {}
 

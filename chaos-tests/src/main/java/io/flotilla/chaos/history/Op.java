@@ -50,6 +50,8 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         DEAD_LETTERS,
         /** After the load: OK if a queue's workers found it empty for longer than a lock lasts, otherwise FAIL. */
         DRAIN,
+        /** A call of the key-value store has ended. It is the only line of that call. */
+        KV,
         /** The scenario's requirements, recorded before the run starts. */
         EXPECT,
         /** A consumer that started after healing has read every partition from offset 0 to the given position. */

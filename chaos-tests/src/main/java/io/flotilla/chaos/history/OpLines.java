@@ -23,7 +23,8 @@ import java.util.Set;
  * {@code ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}, optionally followed by
  * {@code faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]},
  * {@code ["fault",name,[nodes],detail,survivable]}, {@code ["client",workload]}, {@code ["failure",message]},
- * {@code ["ack",key,type,[offsets]]}, {@code ["state_epoch",key,epoch]}.
+ * {@code ["ack",key,type,[offsets]]}, {@code ["state_epoch",key,epoch]},
+ * {@code ["kv",method,request,response,notApplied,startNanos]}.
  */
 final class OpLines {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -66,6 +67,8 @@ final class OpLines {
             array(json, "ack", ack.key(), lower(ack.type()), ack.offsets());
         } else if (mop instanceof Mop.StateEpoch state) {
             array(json, "state_epoch", state.key(), state.epoch());
+        } else if (mop instanceof Mop.KvCall call) {
+            array(json, "kv", call.method(), call.request(), call.response(), call.notApplied(), call.startNanos());
         } else if (mop instanceof Mop.Leader leader) {
             array(json, "leader", leader.key(), leader.node(), leader.epoch());
         } else if (mop instanceof Mop.Node node) {
@@ -146,6 +149,13 @@ final class OpLines {
             case "position" -> new Mop.Position(key(mop), number(mop, 2));
             case "ack" -> ack(mop);
             case "state_epoch" -> new Mop.StateEpoch(key(mop), number(mop, 2));
+            case "kv" ->
+                new Mop.KvCall(
+                        key(mop),
+                        mop.required(2).asText(),
+                        mop.required(3).asText(),
+                        mop.required(4).asBoolean(),
+                        number(mop, 5));
             case "leader" -> new Mop.Leader(key(mop), (int) number(mop, 2), number(mop, 3));
             case "node" -> new Mop.Node((int) number(mop, 1));
             case "digest" ->

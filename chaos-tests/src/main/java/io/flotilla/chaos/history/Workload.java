@@ -37,7 +37,9 @@ public enum Workload {
     /** As {@link #QUEUE}, in a second share group that is ordered by key. */
     ORDERED_QUEUE,
     /** The workers of a third share group, using the Java QueueConsumer. */
-    QUEUE_CONSUMER;
+    QUEUE_CONSUMER,
+    /** Writers, readers, watchers and lock holders of the key-value store, using generated stubs. */
+    KV;
 
     /** Whether it is a group that records its assignments and commits. */
     public boolean isGroup() {
@@ -73,7 +75,7 @@ public enum Workload {
 
     /** Whether it works on every partition all the time, so that a lack of progress is an outage. */
     public boolean isContinuous() {
-        return this != HASTY && this != REREAD;
+        return this != HASTY && this != REREAD && this != KV;
     }
 
     /** The name in reports and on the command line. */

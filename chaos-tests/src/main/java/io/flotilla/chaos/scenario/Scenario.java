@@ -23,6 +23,7 @@ import io.flotilla.chaos.fault.Reassignment;
 import io.flotilla.chaos.fault.RollingRestart;
 import io.flotilla.chaos.fault.RollingUpgrade;
 import io.flotilla.chaos.fault.SlowDisks;
+import io.flotilla.chaos.fault.Target;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Mop.Rule;
 import java.util.Arrays;
@@ -88,6 +89,13 @@ public enum Scenario {
                     new Kill(SERVING_BROKER),
                     new Kill(PARTITION_LEADER),
                     new Kill(SHARE_COORDINATOR),
+                    new PowerLoss())),
+    KV(
+            "use keys and locks through a kill, a network cut and a pause of their leader, and a power loss",
+            new Cycle(
+                    new Kill(Target.KV_LEADER),
+                    new NetworkPartition(Target.KV_LEADER, Shape.PEERS),
+                    new Pause(Target.KV_LEADER),
                     new PowerLoss()));
 
     static final int PARTITIONS = 6;
@@ -156,7 +164,7 @@ public enum Scenario {
                 atLeast(replicas, faults, 0, 0);
             case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS, KAFKA_KILL_LEADER ->
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
-            case TRANSACTIONS, QUEUES -> atLeast(replicas, faults, 1, 0);
+            case TRANSACTIONS, QUEUES, KV -> atLeast(replicas, faults, 1, 0);
             case CLOCK_JUMP -> atLeast(replicas, faults, 0, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
             case POWER_LOSS_REPLICATED -> atLeast(replicas, faults, 0, 0, Rule.LOSS_EXPECTED);
             case REASSIGNMENT ->

@@ -154,6 +154,8 @@ public final class ScenarioRun {
             arguments.add("--workloads=kafka_producer,kafka_group,consumer");
         } else if (scenario == Scenario.QUEUES) {
             arguments.add("--workloads=producer,hasty,queue,ordered_queue,queue_consumer");
+        } else if (scenario == Scenario.KV) {
+            arguments.add("--workloads=producer,hasty,consumer,kv");
         } else if (scenario == Scenario.TRANSACTIONS) {
             arguments.add("--workloads=transfer,transform,consumer,kafka_transfer,kafka_transform,kafka_consumer");
             // With the default of 30 s, two requests to a paused node would use up the time allowed for a failover.

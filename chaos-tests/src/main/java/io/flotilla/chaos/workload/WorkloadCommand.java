@@ -109,6 +109,7 @@ public final class WorkloadCommand implements Callable<Integer> {
     private final List<Producer> producers = new ArrayList<>();
     private final Map<Workload, JobQueue> queues = new EnumMap<>(Workload.class);
     private final List<Thread> workers = new ArrayList<>();
+    private final List<Runnable> endings = new ArrayList<>();
 
     /** Runs this command without loading the others, so that an earlier release's jars can be on the class path. */
     public static void main(String[] args) {
@@ -141,6 +142,7 @@ public final class WorkloadCommand implements Callable<Integer> {
             awaitProgress(load, selected);
             awaitEnd(load);
             awaitProgress(load, selected);
+            endings.forEach(Runnable::run);
             load.end();
             for (Thread client : clients) {
                 client.join();
@@ -185,7 +187,7 @@ public final class WorkloadCommand implements Callable<Integer> {
             case PRODUCER -> senders;
             case HASTY -> hastySenders;
             case CONSUMER -> readers;
-            case REREAD, KAFKA_CONSUMER -> 1;
+            case REREAD, KAFKA_CONSUMER, KV -> 1;
             case TRANSFER, TRANSFORM, KAFKA_TRANSFER, KAFKA_TRANSFORM -> Bank.PRODUCERS;
             case GROUP, CONSUME, KAFKA_GROUP, QUEUE, ORDERED_QUEUE -> GROUP_MEMBERS;
             case QUEUE_CONSUMER -> 2;
@@ -224,6 +226,10 @@ public final class WorkloadCommand implements Callable<Integer> {
             case KAFKA_CONSUMER -> start(name, () -> KafkaWorkloads.follow(load, kafkaConfig));
             case TRANSFER, TRANSFORM, KAFKA_TRANSFER, KAFKA_TRANSFORM ->
                 start(name, () -> new Bank(load, kafkaConfig).run(workload, index, random));
+            case KV -> {
+                var kv = new KvLoad(load, brokers, bootstrapServer.split(",", -1).length, clock, random);
+                endings.add(kv::end);
+            }
             case CONSUME -> start(name, () -> GrpcConsumer.run(load, brokers, index, index == 0, random));
             case QUEUE, ORDERED_QUEUE, QUEUE_CONSUMER -> {
                 JobQueue queue = Objects.requireNonNull(queues.get(workload));

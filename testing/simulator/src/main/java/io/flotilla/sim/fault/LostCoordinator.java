@@ -3,6 +3,7 @@ package io.flotilla.sim.fault;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.sim.group.Groups;
+import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Node;
 import java.util.Arrays;
@@ -18,6 +19,8 @@ record LostCoordinator(String kind, String topic) implements Fault {
     static final Fault OF_GROUPS = new LostCoordinator("coordinator-lost", InternalTopics.CONSUMER_OFFSETS);
     static final Fault OF_TRANSACTIONS =
             new LostCoordinator("transaction-coordinator-lost", InternalTopics.TRANSACTION_STATE);
+
+    static final Fault OF_KV = new LostCoordinator("kv-leader-lost", InternalTopics.KV);
 
     @Override
     public boolean inject(FaultContext context) {
@@ -47,7 +50,8 @@ record LostCoordinator(String kind, String topic) implements Fault {
 
     private static void cutOff(FaultContext context, Node node, List<Node> others) {
         long nanos = context.between(9_000, 13_000);
-        IntStream members = Arrays.stream(context.clients()).filter(Groups::isMember);
+        IntStream members =
+                Arrays.stream(context.clients()).filter(host -> Groups.isMember(host) || SimulatedKv.isWriter(host));
         IntStream.concat(others.stream().mapToInt(Node::id), members).forEach(host -> {
             LinkCut.cut(context, node.id(), host, nanos);
             LinkCut.cut(context, host, node.id(), nanos);

@@ -1,5 +1,6 @@
 package io.flotilla.sim.fault;
 
+import io.flotilla.sim.rpc.LateCalls;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +80,16 @@ public final class Swarm {
             new Independent(LostCoordinator.OF_GROUPS, "lost share coordinators", 2, 40_000),
             new Independent(new DeposedLeader(), "deposed share leaders", 2, 40_000),
             new Independent(new ElectedPreferred(), "moved share leaders", 2, 10_000),
-            new Independent(new LateShareCalls(), "late share calls", 1, 12_000));
+            new Independent(
+                    new LatePeerCalls("share-calls-late", LateCalls.Method.SHARE), "late share calls", 1, 12_000));
+
+    /** Only in runs with the key-value store. */
+    private static final List<Independent> OF_KV = List.of(
+            new Independent(LostCoordinator.OF_KV, "lost kv leaders", 1, 30_000),
+            new Independent(new ElectedPreferred(), "moved kv leaders", 2, 10_000),
+            new Independent(new LatePeerCalls("kv-calls-late", LateCalls.Method.KV), "late kv calls", 1, 12_000),
+            new Independent(
+                    new LatePeerCalls("init-calls-late", LateCalls.Method.FORWARD), "late init calls", 1, 8_000));
 
     /** Locks and delays follow the leader's clock, so a queue takes as much longer to drain as that is set back. */
     private static final Fault SMALL_CLOCK_JUMP = new ClockJump(1_000);
@@ -88,7 +98,8 @@ public final class Swarm {
     public enum Focus {
         NONE,
         TRANSACTIONS,
-        QUEUES
+        QUEUES,
+        KV
     }
 
     private final FaultContext context;
@@ -115,7 +126,7 @@ public final class Swarm {
     public static List<String> kinds() {
         return Stream.concat(
                         ALL.stream(),
-                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES)
+                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES, OF_KV)
                                 .flatMap(List::stream)
                                 .map(Independent::fault))
                 .map(Fault::kind)
@@ -127,9 +138,14 @@ public final class Swarm {
     public void begin() {
         context.env().world().at(0, this::inject);
         begin(INDEPENDENT, focus == Focus.NONE ? 1 : 2);
-        if (focus != Focus.NONE) {
-            begin(focus == Focus.QUEUES ? OF_QUEUES : TRANSACTIONAL, 1);
-        }
+        begin(
+                switch (focus) {
+                    case NONE -> List.of();
+                    case TRANSACTIONS -> TRANSACTIONAL;
+                    case QUEUES -> OF_QUEUES;
+                    case KV -> OF_KV;
+                },
+                1);
     }
 
     private void begin(List<Independent> faults, int rarity) {

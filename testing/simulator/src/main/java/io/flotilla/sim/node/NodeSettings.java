@@ -81,6 +81,8 @@ public record NodeSettings(
                 Map.entry("transaction.coordinator.max.bytes", unlimited),
                 Map.entry("group.coordinator.members.max.bytes", unlimited),
                 Map.entry("share.partitions.max.bytes", unlimited),
+                Map.entry("kv.replication.factor", "3"),
+                Map.entry("kv.history.max.bytes", "32768"),
                 Map.entry("group.coordinator.offsets.max.bytes", unlimited));
         try {
             return NodeConfig.of(CLUSTER_ID, ServerProperties.of(CLUSTER_ID, entries, Map.of()));

@@ -1,5 +1,6 @@
 package io.flotilla.sim.rpc;
 
+import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.sim.world.OsProcess;
@@ -31,13 +32,14 @@ public final class LateCalls {
 
     private final Map<String, IntConsumer> triggers = new TreeMap<>();
 
-    /** The calls of transactions and share groups between brokers. */
+    /** The calls of transactions, share groups and the key-value store between brokers. */
     public enum Method {
         ENLIST(TransactionCoordinationServiceGrpc.getEnlistMethod()),
         WRITE_MARKERS(TransactionCoordinationServiceGrpc.getWriteMarkersMethod()),
         RESOLVE(TransactionCoordinationServiceGrpc.getResolveMethod()),
         FORWARD(TransactionCoordinationServiceGrpc.getForwardTransactionMethod()),
-        SHARE(ShareServiceGrpc.getShareMethod());
+        SHARE(ShareServiceGrpc.getShareMethod()),
+        KV(KvStoreServiceGrpc.getKvMethod());
 
         private final String fullName;
 

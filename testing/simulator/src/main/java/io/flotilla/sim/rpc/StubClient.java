@@ -64,7 +64,17 @@ public final class StubClient {
             String clientId,
             Consumer<R> onResponse,
             Consumer<Optional<FlotillaError>> onClose) {
-        ManagedChannel channel = channels.get(random.nextInt(channels.size()));
+        return call(random.nextInt(channels.size()), method, clientId, onResponse, onClose);
+    }
+
+    /** @param broker an index, modulo the number of brokers */
+    public <Q, R> Call<Q> call(
+            int broker,
+            MethodDescriptor<Q, R> method,
+            String clientId,
+            Consumer<R> onResponse,
+            Consumer<Optional<FlotillaError>> onClose) {
+        ManagedChannel channel = channels.get(broker % channels.size());
         Trace trace = process.world().trace();
         trace.say(clientId, "calls %s on %s", method.getFullMethodName(), channel.authority());
         Metadata headers = new Metadata();

@@ -7,6 +7,7 @@ import io.flotilla.sim.client.SimulatedConsumer;
 import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
+import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ final class Clients {
     private final Optional<GatewayClients> gateway;
     private final Optional<Transactions> transactions;
     private final Optional<Queues> queues;
+    private final Optional<SimulatedKv> kv;
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
@@ -37,19 +39,23 @@ final class Clients {
             Optional<Groups> groups,
             Optional<GatewayClients> gateway,
             Optional<Transactions> transactions,
-            Optional<Queues> queues) {
+            Optional<Queues> queues,
+            Optional<SimulatedKv> kv) {
+        this.kv = kv;
         this.queues = queues;
         this.transactions = transactions;
         this.gateway = gateway;
         this.groups = groups;
         this.context = context;
-        int count = gateway.isPresent() || transactions.isPresent() || queues.isPresent()
+        int count = gateway.isPresent() || transactions.isPresent() || queues.isPresent() || kv.isPresent()
                 ? 1
                 : 1 + random.nextInt(WRITERS_MAX);
         for (int i = 0; i < count; i++) {
             writers.add(new SimulatedProducer(context, nextHost()));
         }
-        queues.ifPresent(any -> writers.forEach(SimulatedProducer::slowDown));
+        if (queues.isPresent() || kv.isPresent()) {
+            writers.forEach(SimulatedProducer::slowDown);
+        }
         reads(context);
     }
 
@@ -68,7 +74,8 @@ final class Clients {
                         groups.map(Groups::hosts).stream().flatMapToInt(IntStream::of),
                         gateway.stream().flatMapToInt(GatewayClients::hosts),
                         transactions.stream().flatMapToInt(Transactions::hosts),
-                        queues.stream().flatMapToInt(Queues::hosts))
+                        queues.stream().flatMapToInt(Queues::hosts),
+                        kv.stream().flatMapToInt(SimulatedKv::hosts))
                 .flatMapToInt(some -> some)
                 .toArray();
     }
@@ -87,6 +94,10 @@ final class Clients {
 
     Optional<Queues> queues() {
         return queues;
+    }
+
+    Optional<SimulatedKv> kv() {
+        return kv;
     }
 
     /** The partitions that the clients use. */

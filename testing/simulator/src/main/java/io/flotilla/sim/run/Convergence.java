@@ -11,6 +11,7 @@ import io.flotilla.sim.check.Violation;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.invariant.Liveness;
+import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
@@ -81,6 +82,7 @@ final class Convergence {
         clients.writeFinalRecords(names(liveness.expected(cluster)));
         await("Acknowledged", FINAL_RECORDS_NANOS_MAX, clients::unacknowledged);
         clients.queues().ifPresent(this::await);
+        clients.kv().ifPresent(this::await);
         await("Liveness", RESPONSE_NANOS_MAX, () -> clients.inFlight().or(() -> liveness.missing(cluster)));
     }
 
@@ -121,6 +123,19 @@ final class Convergence {
                         .findFirst());
         queues.onDrained();
         await("QueuesDrain", Queues.LOCK_NANOS_MAX + QUIET_NANOS, queues.kill());
+    }
+
+    /**
+     * Unless a partition is allowed to be offline, the store must accept writes, and dead clients' leases must expire.
+     */
+    private void await(SimulatedKv kv) {
+        long sinceNanos = cluster.nowNanos();
+        await("KvAvailable", SERVICE_NANOS_MAX, () -> kv.unwritten(sinceNanos).filter(missing -> isAvailable()));
+        kv.checkHistory(false); // before a timeout can hide its cause
+        kv.kill();
+        passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
+        await("KvLeaseEnds", SERVICE_NANOS_MAX, () -> kv.unexpired().filter(missing -> isAvailable()));
+        kv.checkHistory(isAvailable());
     }
 
     private boolean isAvailable() {

@@ -1,6 +1,7 @@
 package io.flotilla.sim.run;
 
 import io.flotilla.sim.check.Violation;
+import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.Map;
@@ -69,6 +70,7 @@ public record Outcome(
                 && counts.getOrDefault(Transactions.COMMITTED, TRANSACTIONS_MIN)
                         >= (counts.containsKey(Queues.ACCEPTED) ? TRANSACTIONS_MIN / 2 : TRANSACTIONS_MIN)
                 && counts.getOrDefault(Queues.ACCEPTED, ACCEPTED_MIN) >= ACCEPTED_MIN
+                && counts.getOrDefault(SimulatedKv.TRANSACTIONS, ACCEPTED_MIN) >= ACCEPTED_MIN
                 && faults.size() >= FAULT_KINDS_MIN;
     }
 }

@@ -20,6 +20,7 @@ import io.flotilla.sim.group.StaleCoordinator;
 import io.flotilla.sim.invariant.Predicate;
 import io.flotilla.sim.invariant.Predicates;
 import io.flotilla.sim.invariant.PublishedOnce;
+import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
@@ -45,14 +46,12 @@ import org.jspecify.annotations.Nullable;
  * the cluster to converge.
  */
 public final class Simulation {
-    /**
-     * The length of the fault phase, including the initial {@code CALM_NANOS} without faults. Half with share groups.
-     */
+    /** The length of the fault phase, including the initial {@code CALM_NANOS} without faults. Half in a dense run. */
     public static final long FAULTS_NANOS = 120 * World.SECOND;
 
     private static final long CALM_NANOS = 6 * World.SECOND;
     private static final int WHOLE_LOG_EVENTS = 100;
-    private static final int WHOLE_LOG_EVENTS_WITH_QUEUES = 1_000;
+    private static final int WHOLE_LOG_EVENTS_IF_DENSE = 1_000;
     /** The minimum free space in some runs. The disk-full fault leaves less, so such nodes reject writes early. */
     private static final long RESERVE_BYTES = 4_000;
 
@@ -142,7 +141,9 @@ public final class Simulation {
                         .map(each -> new Groups(context, each, workload.stubs())),
                 gateway,
                 transactionChecker.map(each -> new Transactions(context, each, !workload.queues())),
-                workload.queues() ? Optional.of(queues(context)) : Optional.empty());
+                workload.queues() ? Optional.of(queues(context)) : Optional.empty(),
+                workload.kv() ? Optional.of(new SimulatedKv(context, cluster)) : Optional.empty());
+        clients.kv().ifPresent(kv -> predicates.add(0, kv));
         this.staleCoordinator = groupChecker
                 .filter(each -> workload.stale())
                 .map(each -> new StaleCoordinator(
@@ -196,7 +197,7 @@ public final class Simulation {
             cluster.machines().forEach(Node::start);
             passUntil(CALM_NANOS);
             staleCoordinator.ifPresent(StaleCoordinator::run);
-            if (staleCoordinator.isEmpty() && !workload.queues() && DegradedNode.isEnabled(world)) {
+            if (staleCoordinator.isEmpty() && !workload.isDense() && DegradedNode.isEnabled(world)) {
                 List<Integer> all = cluster.machines().stream().map(Node::id).toList();
                 new Convergence(cluster, clients, this::passUntil, all).awaitService();
                 degradedNode.run(counts);
@@ -204,7 +205,7 @@ public final class Simulation {
             Mark calm = mark();
             swarm.begin();
             passUntil(
-                    healMidway(world.nowNanos() + (workload.queues() ? FAULTS_NANOS / 2 : FAULTS_NANOS) - CALM_NANOS));
+                    healMidway(world.nowNanos() + (workload.isDense() ? FAULTS_NANOS / 2 : FAULTS_NANOS) - CALM_NANOS));
             recordActivitySince(calm);
             converge(heal());
         } catch (RuntimeException | Error e) {
@@ -232,6 +233,7 @@ public final class Simulation {
         clients.gateway().ifPresent(stubs -> stubs.count(counts::set));
         clients.transactions().ifPresent(transactions -> transactions.count(counts::set));
         clients.queues().ifPresent(queues -> queues.count(counts::set));
+        clients.kv().ifPresent(kv -> kv.count(counts::set));
         counts.set("partitions given up", cluster.budget().suspensions());
         return new Outcome(
                 seed,
@@ -324,6 +326,7 @@ public final class Simulation {
         groupChecker.ifPresent(GroupChecker::healed);
         clients.gateway().ifPresent(convergence::disconnect);
         clients.queues().ifPresent(killed -> convergence.awaitRelease());
+        clients.kv().ifPresent(killed -> convergence.awaitRelease());
     }
 
     // ---- time ----------------------------------------------------------------------------------------------------
@@ -349,7 +352,7 @@ public final class Simulation {
                 predicate.afterEvent(cluster, changed);
             }
         }
-        if (world.events() % (workload.queues() ? WHOLE_LOG_EVENTS_WITH_QUEUES : WHOLE_LOG_EVENTS) == 0) {
+        if (world.events() % (workload.isDense() ? WHOLE_LOG_EVENTS_IF_DENSE : WHOLE_LOG_EVENTS) == 0) {
             cluster.budget().update();
             wholeLogs();
         }

@@ -21,6 +21,7 @@ import java.util.Random;
  * @param stubs whether it has StreamService clients
  * @param transactional whether it has transactional producers
  * @param queues whether it has share groups
+ * @param kv whether it has clients of the key-value store
  * @param internalPartitions of each internal topic
  */
 public record Workload(
@@ -30,9 +31,13 @@ public record Workload(
         boolean stubs,
         boolean transactional,
         boolean queues,
+        boolean kv,
         int internalPartitions) {
     /** The million seeds from this one have share groups, and no other seed has. */
     private static final long FIRST_QUEUE_SEED = 1_000_000;
+
+    /** The same for the key-value store. */
+    private static final long FIRST_KV_SEED = 2_000_000;
 
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
@@ -42,7 +47,16 @@ public record Workload(
         Random groups = world.random("grouped");
         if (world.seed() / FIRST_QUEUE_SEED == 1) {
             return new Workload(
-                    false, groups.nextInt(4) == 0, false, false, groups.nextInt(3) == 0, true, 1 + groups.nextInt(2));
+                    false,
+                    groups.nextInt(4) == 0,
+                    false,
+                    false,
+                    groups.nextInt(3) == 0,
+                    true,
+                    false,
+                    1 + groups.nextInt(2));
+        } else if (world.seed() / FIRST_QUEUE_SEED == 2) {
+            return new Workload(false, false, false, false, false, false, true, 1);
         }
         boolean grouped = groups.nextBoolean();
         boolean compacted = !grouped && world.random("compacted").nextInt(COMPACTED_ONE_IN) == 0;
@@ -51,7 +65,7 @@ public record Workload(
         Random transactions = world.random("transactions");
         boolean transactional = !grouped && !stale && !stubs && transactions.nextInt(5) > 0;
         compacted |= transactional && transactions.nextInt(COMPACTED_ONE_IN) == 0;
-        return new Workload(grouped, compacted, stale, stubs, transactional, false, 1 + groups.nextInt(2));
+        return new Workload(grouped, compacted, stale, stubs, transactional, false, false, 1 + groups.nextInt(2));
     }
 
     public static boolean hasTransactions(long seed) {
@@ -63,14 +77,27 @@ public record Workload(
         return FIRST_QUEUE_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
     }
 
+    /** As {@link #withQueues}, for {@code --kv}. */
+    public static long withKv(long seed) {
+        return FIRST_KV_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
+    }
+
+    /** Whether many small batches make each check expensive, so that the run is shorter and its producer slower. */
+    boolean isDense() {
+        return queues || kv;
+    }
+
     Swarm.Focus focus() {
+        if (kv) {
+            return Swarm.Focus.KV;
+        }
         return queues ? Swarm.Focus.QUEUES : transactional ? Swarm.Focus.TRANSACTIONS : Swarm.Focus.NONE;
     }
 
     NodeSettings applyTo(NodeSettings settings) {
         NodeSettings coordinating = internalTopics() > 0 ? settings.withGroups(internalPartitions) : settings;
         NodeSettings cleaning = compacted ? coordinating.withCleaning() : coordinating;
-        if (queues) { // each acknowledgement is a batch, and the checks take longer with every file
+        if (isDense()) { // each acknowledgement or change is a batch, and the checks take longer with every file
             return cleaning.withLargerSegments();
         }
         // Markers must become removable while a replica is down.
@@ -78,7 +105,7 @@ public record Workload(
     }
 
     int internalTopics() {
-        return transactional ? 2 : grouped || stale || queues ? 1 : 0;
+        return transactional || kv ? 2 : grouped || stale || queues ? 1 : 0;
     }
 
     /** Draws the topics. Transactions get at least two partitions. */

@@ -2,6 +2,7 @@ package io.flotilla.sim.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.sim.kv.SimulatedKv;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -80,6 +81,15 @@ class SimulationTest {
                         "queues: superseded receipts",
                         "queues: runs in which all had to drain");
         assertThat(run(Workload.withQueues(2))).isEqualTo(outcome);
+    }
+
+    @Test
+    void theKeyValueStoreIsLinearizableAndDeterministic() {
+        Outcome outcome = run(Workload.withKv(2));
+
+        assertThat(outcome.failure()).isEmpty();
+        assertThat(outcome.counts().get(SimulatedKv.TRANSACTIONS)).isPositive();
+        assertThat(run(Workload.withKv(2))).isEqualTo(outcome);
     }
 
     @Test

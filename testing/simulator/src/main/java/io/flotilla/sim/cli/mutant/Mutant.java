@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
  * @param predicate the invariant that should catch it
- * @param workload the optional header that selects its seeds: "transactions" or "queues"; empty without it
+ * @param workload the optional header that selects its seeds: "transactions", "queues" or "kv"; empty without it
  */
 record Mutant(String name, String bug, String rule, String predicate, String workload, List<Edit> edits) {
     Mutant {

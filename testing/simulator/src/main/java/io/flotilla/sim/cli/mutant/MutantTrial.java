@@ -24,7 +24,11 @@ final class MutantTrial {
     MutantTrial(Mutant mutant, Map<String, byte[]> changed, long first) {
         this.mutant = mutant;
         this.changed = changed;
-        this.next = mutant.workload().equals("queues") ? Workload.withQueues(first) : first;
+        this.next = switch (mutant.workload()) {
+            case "queues" -> Workload.withQueues(first);
+            case "kv" -> Workload.withKv(first);
+            default -> first;
+        };
     }
 
     /** Runs seeds until one catches the mutant, {@code seedsMax} have run in total, or time runs out. */

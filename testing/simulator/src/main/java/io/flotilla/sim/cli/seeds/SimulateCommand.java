@@ -61,13 +61,16 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--queues", description = "run the seeds with share groups, which are those from 1000000")
     private boolean queues;
 
+    @Option(names = "--kv", description = "run the seeds with the key-value store, which are those from 2000000")
+    private boolean kv;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
         if (seeds < 1) {
             throw new ParameterException(spec.commandLine(), "--seeds " + seeds + ": must be at least 1");
         }
-        from = queues ? Workload.withQueues(from) : from;
+        from = queues ? Workload.withQueues(from) : kv ? Workload.withKv(from) : from;
         if (trace) {
             return traced(out);
         }
