@@ -10,6 +10,7 @@
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
 #        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
+#        bench.sh kv [SERVICE...] [--rounds N] [--warm-up S] [--duration S] [--writers N] [--flame-graph DIR]
 #
 #   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
 #                     throughput and latency workloads
@@ -26,6 +27,8 @@
 #                     installs RabbitMQ in bench/target/rabbitmq; without it, RabbitMQ is skipped. Defaults: 3 rounds
 #                     (at most 100) of 3 s (60) after 60 s (300) of warm-up, 6 consumers (100), a prefetch of 500
 #                     (2000), and for heap a backlog of 10000000 records (100000 to 1000000000)
+#   kv                measure and print the key-value table. SERVICE is flotilla, etcd or zookeeper (default: all).
+#                     Unpacks Debian's etcd, and downloads ZooKeeper, into bench/target/kv
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
 #   --base-port PORT  first of 200 ports used by the nodes (default 29000)
 #   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and e2e-*,
@@ -70,7 +73,7 @@ if [ "$1" = list ] || [ "$1" = report ]; then
 fi
 command -v ss >/dev/null || ensure_debian_packages iproute2 >&2
 with_kafka=true
-case $1 in gateway | machine) with_kafka=false ;; esac
+case $1 in gateway | machine | kv) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
 if $with_kafka && ! [ "$target/kafka/complete" -nt "$FLOTILLA_ROOT/bench/kafka/pom.xml" ]; then
   say "fetching Kafka's jars into $target/kafka"
@@ -108,6 +111,23 @@ install_rabbitmq() {
   fi
 }
 
+# Unpacks etcd instead of installing it, because its package would start a service.
+install_kv_peers() {
+  local dir=$target/kv pom=$FLOTILLA_ROOT/bench/zookeeper/pom.xml
+  mkdir -p "$dir"
+  if ! [ -x "$dir/etcd" ]; then
+    say "unpacking etcd into $dir"
+    (cd "$dir" && apt-get -qq download etcd-server && dpkg-deb --extract etcd-server_*.deb package) ||
+      die "could not download Debian's etcd-server; run apt-get update, or copy an etcd program to $dir/etcd"
+    cp "$dir/package/usr/bin/etcd" "$dir/etcd"
+  fi
+  if ! [ "$dir/complete" -nt "$pom" ]; then
+    say "fetching ZooKeeper's jars into $dir"
+    mvn -B -ntp -q -Dstyle.color=never -f "$pom" dependency:copy-dependencies -DoutputDirectory="$dir/lib"
+    touch "$dir/complete"
+  fi
+}
+
 # table table|queues [ARGUMENT]...: measures, then prints the results and updates the pages.
 table() {
   local command=$1 output=$target/$1.jsonl options=() pages=() status=0
@@ -137,6 +157,7 @@ table() {
 
 case $1 in
   table | queues) table "$@" ;;
+  kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
   failover | gateway | machine) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;
 esac

@@ -4,6 +4,7 @@ import io.flotilla.bench.drive.DriveCommand;
 import io.flotilla.bench.report.ReportCommand;
 import io.flotilla.bench.workload.FailoverCommand;
 import io.flotilla.bench.workload.GatewayCommand;
+import io.flotilla.bench.workload.KvBenchCommand;
 import io.flotilla.bench.workload.ListCommand;
 import io.flotilla.bench.workload.MachineCommand;
 import io.flotilla.bench.workload.QueuesCommand;
@@ -27,6 +28,7 @@ import picocli.CommandLine.ParameterException;
             FailoverCommand.class,
             GatewayCommand.class,
             QueuesCommand.class,
+            KvBenchCommand.class,
             MachineCommand.class,
             ReportCommand.class,
             DriveCommand.class,

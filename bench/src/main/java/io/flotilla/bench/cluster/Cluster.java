@@ -203,6 +203,13 @@ public final class Cluster implements AutoCloseable {
         return processes.keySet().stream().map(node -> running(node).pid()).toList();
     }
 
+    /** The client endpoints of all nodes. */
+    public String bootstrap() {
+        return IntStream.rangeClosed(1, size)
+                .mapToObj(node -> nodes.client(node, ports))
+                .collect(Collectors.joining(","));
+    }
+
     public int size() {
         return size;
     }
@@ -251,9 +258,7 @@ public final class Cluster implements AutoCloseable {
                 "--system",
                 library.name(),
                 "--bootstrap-server",
-                IntStream.rangeClosed(1, size)
-                        .mapToObj(node -> nodes.client(node, ports))
-                        .collect(Collectors.joining(",")),
+                bootstrap(),
                 "--synced=" + syncedTopics,
                 "--topic",
                 topic));

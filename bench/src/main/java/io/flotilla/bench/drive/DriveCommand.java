@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
             ConsumeCommand.class,
             TransactCommand.class,
             QueueCommand.class,
+            KvLoadCommand.class,
             RabbitQueueCommand.class,
             PerfTestCommand.class,
             FirstAckCommand.class,

@@ -4,6 +4,7 @@ import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.FlotillaNodes;
 import io.flotilla.bench.cluster.Home;
 import io.flotilla.bench.cluster.KafkaNodes;
+import io.flotilla.bench.cluster.KvPeerCluster;
 import io.flotilla.bench.cluster.Nodes;
 import io.flotilla.bench.cluster.Ports;
 import io.flotilla.bench.cluster.RabbitCluster;
@@ -68,6 +69,12 @@ final class ClusterOptions {
 
     RabbitCluster rabbitCluster(Path installation) {
         return new RabbitCluster(home(), installation, new Ports(basePort + PORTS_APART / 2));
+    }
+
+    /** @param index 0 or 1, so that two can run at once */
+    KvPeerCluster kvPeerCluster(Path installation, String name, int index) {
+        return new KvPeerCluster(
+                home(), installation, new Ports(basePort + PORTS_APART + index * PORTS_APART / 2), name);
     }
 
     private Home home() {
