@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.proto.v1.AcknowledgeRequest;
+import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Acknowledgement;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.QueueSubscription;
@@ -30,6 +34,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -113,6 +119,53 @@ class ReceiveStreamTest {
 
         stream.write(acknowledgement(held.getReceipt()));
         assertThat(stream.read().getResults(0).getError().getMessage()).contains("has expired");
+    }
+
+    @Test
+    void cancelledStreamKeepsItsOrderedLocks() throws Exception {
+        publish("ordered", 1, 1);
+        configure("ordered", "share.ordering", "key");
+        var stream = open(subscription("ordered").setLockMs(600_000));
+        read(stream, 1);
+
+        stream.cancel("the connection broke, but the worker may still be running", null);
+
+        assertThat(receive("ordered", 2_000)).isEmpty();
+    }
+
+    @Test
+    void renewalDoesNotShortenTheLockOfAStream() throws Exception {
+        publish("renewed", 1, 1);
+        var stream = open(subscription("renewed").setLockMs(600_000));
+        var renewal = Acknowledgement.newBuilder()
+                .setReceipt(read(stream, 1).get(0).getReceipt())
+                .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW)
+                .setDelayMs(1_000);
+
+        stream.write(
+                ReceiveStreamRequest.newBuilder().addAcknowledgements(renewal).build());
+
+        assertThat(stream.read().getResults(0).hasError()).isFalse();
+        assertThat(receive("renewed", 3_000)).isEmpty();
+    }
+
+    @Test
+    void withoutRenewalsAnExpiredRecordKeepsItsPlaceInTheWindow() throws Exception {
+        publish("unrenewed", 1, 1);
+        configure("unrenewed", "share.renew.acknowledge.enable", "false");
+        var stream = open(subscription("unrenewed").setPrefetch(1).setLockMs(1_000));
+        read(stream, 1);
+
+        assertThatThrownBy(() -> stream.read(3, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        assertThat(describe(receive("unrenewed", 20_000))).containsExactly("0#2");
+    }
+
+    private static void configure(String group, String key, String value) {
+        try (var admin = new Admin(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()))) {
+            admin.alterConfigs(Map.of(ConfigResource.group(group), List.of(ConfigChange.set(key, value))))
+                    .get(0)
+                    .orThrow();
+        }
     }
 
     @Test
@@ -267,7 +320,9 @@ class ReceiveStreamTest {
         CLUSTER.createTopic(topic, 1);
         var request = PublishRequest.newBuilder().setTopic(topic);
         for (int i = 1; i <= count; i++) {
-            request.addRecordsBuilder().setValue(ByteString.copyFrom(new byte[valueBytes]));
+            request.addRecordsBuilder()
+                    .setKey(ByteString.copyFromUtf8("k" + i))
+                    .setValue(ByteString.copyFrom(new byte[valueBytes]));
             if (i == count || request.getRecordsCount() * valueBytes >= 500_000) {
                 assertThat(stub.publish(request.build()).hasError()).isFalse();
                 request.clearRecords();
