@@ -24,6 +24,7 @@ public final class CommandErrors {
             /** Picocli bypasses the exception handlers when it cannot read an argument file. */
             @Override
             public ParseResult parseArgs(String... args) {
+                setExpandAtFiles(args.length == 0 || !args[0].equals("kv")); // its values and commands are literal
                 try {
                     return super.parseArgs(args);
                 } catch (InitializationException e) {

@@ -69,6 +69,8 @@ public final class Kv implements AutoCloseable {
     private final Set<KvWatch> watches = ConcurrentHashMap.newKeySet();
 
     private volatile List<Endpoint> brokers;
+    private volatile long revisionStaleNanos = clock.nanos();
+    private volatile boolean closed;
 
     /**
      * Creates a client from key-value pairs, such as {@link java.util.Properties}. It takes the keys of {@link Admin}.
@@ -150,6 +152,9 @@ public final class Kv implements AutoCloseable {
     public KvTxn.Result commit(KvTxn txn) {
         long deadlineNanos = deadline(apiTimeout);
         TxnRequest.Builder request = txn.request.clone().setRequestId(newId());
+        if (clock.nanos() - revisionStaleNanos >= 0) {
+            status(); // a retry is safe only if the history reaches back to the known revision
+        }
         while (true) {
             try {
                 TxnRequest attempt =
@@ -169,7 +174,7 @@ public final class Kv implements AutoCloseable {
                         || e.error().outcome() != Outcome.NOT_APPLIED) {
                     throw e;
                 }
-                status(); // this client has been idle, so its known revision is too old
+                status(); // other clients have filled the history within a second
             }
         }
     }
@@ -196,6 +201,9 @@ public final class Kv implements AutoCloseable {
         if (ttl.compareTo(Duration.ofSeconds(1)) < 0 || ttl.compareTo(Duration.ofHours(1)) > 0) {
             throw new IllegalArgumentException("the time to live is " + ttl + "; use 1 s to 1 hour");
         }
+        if (closed) {
+            throw new IllegalStateException("the client is closed");
+        }
         var request =
                 GrantLeaseRequest.newBuilder().setTtlMs((int) ttl.toMillis()).build();
         long[] sentNanos = new long[1];
@@ -219,13 +227,17 @@ public final class Kv implements AutoCloseable {
     }
 
     /**
-     * Waits for a lock, in order of arrival. The lease is the owner: threads that share one share its locks. After a
-     * failure the lease may hold the lock, so try again or close the lease.
+     * Waits for a lock, in order of arrival. The lease is the owner: threads that share one share its locks. If the
+     * call fails but has got the lock, the next renewal releases it.
      *
      * @param value shown to those who list or watch {@code name + "/"}, such as the candidate's address in an election
      * @return empty if the timeout expires first
      */
     public Optional<KvLock> tryLock(String name, KvLease lease, byte[] value, Duration timeout) {
+        return lease.acquire(() -> await(name, lease, value, timeout));
+    }
+
+    private Optional<LockToken> await(String name, KvLease lease, byte[] value, Duration timeout) {
         long waitEndNanos = deadline(timeout);
         var request =
                 LockRequest.newBuilder().setName(name).setLease(lease.id()).setValue(ByteString.copyFrom(value));
@@ -243,7 +255,7 @@ public final class Kv implements AutoCloseable {
                     leftNanos + KvCalls.ATTEMPT_NANOS,
                     deadline(apiTimeout) + leftNanos);
             if (response.hasLock()) {
-                return Optional.of(lease.onLocked(response.getLock()));
+                return Optional.of(response.getLock());
             }
         } while (waitEndNanos - clock.nanos() > 0);
         return Optional.empty();
@@ -272,6 +284,7 @@ public final class Kv implements AutoCloseable {
 
     private void observe(long revision) {
         knownRevision.accumulateAndGet(revision, Math::max);
+        revisionStaleNanos = clock.nanos() + TimeUnit.SECONDS.toNanos(1);
     }
 
     private String newId() {
@@ -293,6 +306,7 @@ public final class Kv implements AutoCloseable {
     /** Closes the watches, and revokes the leases. */
     @Override
     public void close() {
+        closed = true;
         watches.forEach(KvWatch::close);
         leases.forEach(KvLease::close);
         engine.close(metadata::close);

@@ -9,13 +9,17 @@ import io.flotilla.proto.v1.KeepAliveRequest;
 import io.flotilla.proto.v1.KeepAliveResponse;
 import io.flotilla.proto.v1.LockToken;
 import io.flotilla.proto.v1.RevokeLeaseRequest;
+import io.flotilla.proto.v1.UnlockRequest;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +36,10 @@ public final class KvLease implements AutoCloseable {
     /** By token. */
     private final Map<Long, KvLock> locks = new ConcurrentHashMap<>();
 
+    /** How many calls for a lock have started and ended. Any other lock that the lease holds is unwanted. */
+    private final AtomicLong acquiresStarted = new AtomicLong();
+
+    private final AtomicLong acquiresEnded = new AtomicLong();
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /** When the last successful grant or renewal was sent. The store's leader counts from a later time. */
@@ -55,10 +63,21 @@ public final class KvLease implements AutoCloseable {
 
     /**
      * Completes with the reason when the lease is closed or revoked, or has not been renewed for its time to live.
-     * Callbacks may run on the lease's thread.
+     * Callbacks run on a thread of their own.
      */
     public CompletableFuture<FlotillaError> lost() {
-        return lost.copy();
+        return onOwnThread(lost);
+    }
+
+    /** So that a callback that blocks delays neither renewals nor other callbacks. */
+    static CompletableFuture<FlotillaError> onOwnThread(CompletableFuture<FlotillaError> future) {
+        return future.isDone()
+                ? future.copy()
+                : future.thenApplyAsync(
+                        reason -> reason,
+                        task -> ClientWiring.threads("flotilla-kv-lost")
+                                .newThread(task)
+                                .start());
     }
 
     private void renewUntilLost() {
@@ -82,6 +101,7 @@ public final class KvLease implements AutoCloseable {
     }
 
     private void renew() {
+        long ended = acquiresEnded.get();
         List<KvLock> held = List.copyOf(locks.values());
         long[] sentNanos = new long[1];
         KeepAliveResponse response = kv.calls.call(
@@ -94,10 +114,29 @@ public final class KvLease implements AutoCloseable {
                 renewedNanos + ttlNanos);
         renewedNanos = sentNanos[0];
         for (KvLock lock : held) {
-            if (!response.getHeldTokensList().contains(lock.token()) && locks.remove(lock.token(), lock)) {
+            if (!response.getLocksList().contains(lock.message()) && locks.remove(lock.token(), lock)) {
                 lock.lost.complete(FlotillaError.notApplied(
                         ErrorCode.LEASE_NOT_FOUND, "the key of lock '" + lock.name() + "' was deleted"));
             }
+        }
+        if (acquiresStarted.get() == ended) {
+            response.getLocksList().stream()
+                    .filter(lock -> !locks.containsKey(lock.getToken()))
+                    .findFirst()
+                    .ifPresent(this::releaseUnwanted);
+        }
+    }
+
+    /** Releases a lock whose acquisition or release has failed. If this fails too, the next renewal tries again. */
+    private void releaseUnwanted(LockToken lock) {
+        try {
+            kv.calls.call(
+                    KvCalls.UNLOCK,
+                    () -> UnlockRequest.newBuilder().setLock(lock).build(),
+                    ttlNanos / 5,
+                    renewedNanos + ttlNanos / 3);
+        } catch (FlotillaException e) {
+            LOG.debug("Failed to release lock {}: {}", lock.getName(), e.error());
         }
     }
 
@@ -113,10 +152,16 @@ public final class KvLease implements AutoCloseable {
         }
     }
 
-    KvLock onLocked(LockToken token) {
-        KvLock lock = locks.computeIfAbsent(token.getToken(), absent -> new KvLock(this, token));
-        check();
-        return lock;
+    Optional<KvLock> acquire(Supplier<Optional<LockToken>> call) {
+        acquiresStarted.incrementAndGet();
+        try {
+            Optional<KvLock> lock =
+                    call.get().map(token -> locks.computeIfAbsent(token.getToken(), absent -> new KvLock(this, token)));
+            check();
+            return lock;
+        } finally {
+            acquiresEnded.incrementAndGet();
+        }
     }
 
     void unlock(KvLock lock) {

@@ -33,14 +33,14 @@ public final class KvLock implements AutoCloseable {
      * {@link KvLease#lost}.
      */
     public CompletableFuture<FlotillaError> lost() {
-        return lost.copy();
+        return KvLease.onOwnThread(lost);
     }
 
     LockToken message() {
         return message;
     }
 
-    /** @throws FlotillaException if no broker responds; the lock is then released when its lease ends */
+    /** @throws FlotillaException if no broker responds; a later renewal of the lease then releases the lock */
     @Override
     public void close() {
         lease.unlock(this);

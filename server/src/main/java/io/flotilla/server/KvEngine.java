@@ -59,7 +59,8 @@ final class KvEngine {
                 (broker, request, timeoutMs) -> method.call(
                         broker,
                         request.setClusterId(base.image.get().clusterId()).build(),
-                        timeoutMs));
+                        timeoutMs),
+                base.clock);
     }
 
     InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {

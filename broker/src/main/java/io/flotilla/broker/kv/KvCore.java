@@ -168,7 +168,7 @@ public final class KvCore {
         for (String key : state.keys.ofLease(id)) {
             KeyValue entry = Objects.requireNonNull(state.keys.byName.get(key));
             if (entry.getLock() && state.keys.holder(Keys.lockName(key)) == entry.getCreateRevision()) {
-                response.addHeldTokens(entry.getCreateRevision());
+                response.addLocksBuilder().setName(Keys.lockName(key)).setToken(entry.getCreateRevision());
             }
         }
         return response;
@@ -216,6 +216,11 @@ public final class KvCore {
             builder.change.setRequestId(id);
             append(builder);
             token = state.revision();
+        }
+        if (token == 0 && acquire.getGiveUp() && !acquire.getCheckOnly()) { // so that a delayed attempt cannot join
+            ChangeBuilder builder = newChange(caller);
+            builder.change.setRequestId(id);
+            append(builder);
         }
         boolean held = token != 0 && state.keys.holder(name) == token;
         if (acquire.getGiveUp() && !held) {

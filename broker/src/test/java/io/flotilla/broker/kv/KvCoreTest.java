@@ -14,6 +14,7 @@ import io.flotilla.proto.v1.DescribeStoreResponse;
 import io.flotilla.proto.v1.KeyCondition;
 import io.flotilla.proto.v1.ListRequest;
 import io.flotilla.proto.v1.ListResponse;
+import io.flotilla.proto.v1.LockToken;
 import io.flotilla.proto.v1.TxnResponse;
 import java.util.List;
 import java.util.Random;
@@ -151,11 +152,23 @@ class KvCoreTest {
         store.unlock("/l", places.get(0).getToken());
 
         assertThat(store.woken).endsWith(Keys.lockKey("/l", places.get(3).getToken()));
-        assertThat(store.keepAlive(leases[3], ALICE).getHeldTokensList())
+        assertThat(store.keepAlive(leases[3], ALICE).getLocksList())
+                .extracting(LockToken::getToken)
                 .contains(places.get(3).getToken());
         assertThat(store.lock("/l", leases[0], "r0", false).getEnded())
                 .as("a delayed repetition")
                 .isTrue();
+    }
+
+    @Test
+    void aDelayedAttemptDoesNotJoinAfterItsRetryHasGivenUp() {
+        long token = store.lock("/l", store.grant(9_000), "holder", false).getToken();
+        long lease = store.grant(9_000);
+        assertThat(store.lock("/l", lease, "late", true).getEnded()).isTrue();
+        store.unlock("/l", token);
+
+        assertThat(store.lock("/l", lease, "late", false).getEnded()).isTrue();
+        assertThat(store.contents()).isEmpty();
     }
 
     @Test

@@ -223,7 +223,8 @@ public final class KvApi {
     /** Waits for the memory of the largest response, and holds it until the response has arrived. */
     private CompletableFuture<KvResponse> read(KvRequest.Builder request, int responseBytesMax, CallContext caller) {
         var granted = new CompletableFuture<Boolean>();
-        MemoryPool.Lease lease = responses.acquire(responseBytesMax, () -> granted.complete(true));
+        MemoryPool.Lease lease = responses.acquire(
+                responseBytesMax, () -> context.loop(calls.get()).execute(() -> granted.complete(true)));
         return retry(caller, () -> false, () -> granted.thenCompose(ready -> router.call(request, caller)))
                 .whenComplete((response, failure) -> lease.release());
     }

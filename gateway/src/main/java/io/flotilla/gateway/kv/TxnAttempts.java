@@ -31,9 +31,15 @@ final class TxnAttempts {
     }
 
     CompletableFuture<KvResponse> next() {
-        if (!revisionFixed) {
-            request.setKnownRevision(router.knownRevision());
-        }
+        return revisionFixed
+                ? send()
+                : router.recentRevision(caller).thenCompose(revision -> {
+                    request.setKnownRevision(revision);
+                    return send();
+                });
+    }
+
+    private CompletableFuture<KvResponse> send() {
         return router.call(KvRequest.newBuilder().setTxn(request), caller)
                 .whenComplete((response, failure) -> {
                     if (failure != null

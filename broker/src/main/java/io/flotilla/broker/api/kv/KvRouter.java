@@ -10,9 +10,11 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvResponse;
+import io.flotilla.proto.v1.DescribeStoreRequest;
 import io.flotilla.proto.v1.LockToken;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
@@ -29,11 +32,14 @@ import java.util.function.Supplier;
  */
 public final class KvRouter implements MetadataListener {
     private static final long TIMEOUT_MS = 5_000;
+    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Supplier<CompletionStage<?>> ensureTopicExists;
     private final CoordinatorLocator locator;
     private final Peers peers;
+    private final Clock clock;
     private final AtomicLong knownRevision = new AtomicLong();
+    private volatile long staleAtNanos;
 
     /** Guarded by itself. */
     private final Set<Call> inFlight = new LinkedHashSet<>();
@@ -45,15 +51,21 @@ public final class KvRouter implements MetadataListener {
         CompletableFuture<KvResponse> call(int brokerId, KvRequest.Builder request, long timeoutMs);
     }
 
-    public KvRouter(Supplier<CompletionStage<?>> ensureTopicExists, CoordinatorLocator locator, Peers peers) {
+    public KvRouter(
+            Supplier<CompletionStage<?>> ensureTopicExists, CoordinatorLocator locator, Peers peers, Clock clock) {
+        this.clock = clock;
+        this.staleAtNanos = clock.nanos();
         this.ensureTopicExists = ensureTopicExists;
         this.locator = locator;
         this.peers = peers;
     }
 
-    /** The highest revision in any response so far. */
-    public long knownRevision() {
-        return knownRevision.get();
+    /** A revision from the last second. Asks the leader if there has been no response since. */
+    public CompletableFuture<Long> recentRevision(CallContext caller) {
+        return clock.nanos() - staleAtNanos < 0
+                ? CompletableFuture.completedFuture(knownRevision.get())
+                : call(KvRequest.newBuilder().setDescribe(DescribeStoreRequest.getDefaultInstance()), caller)
+                        .thenApply(KvResponse::getRevision);
     }
 
     public CompletableFuture<KvResponse> call(KvRequest.Builder request, CallContext caller) {
@@ -88,6 +100,7 @@ public final class KvRouter implements MetadataListener {
             }
             if (failure == null) {
                 knownRevision.accumulateAndGet(response.getRevision(), Math::max);
+                staleAtNanos = clock.nanos() + RECENT_NANOS;
                 return response;
             }
             FlotillaError error = call.isCancelled()

@@ -102,7 +102,9 @@ public final class KvCoordinatorService implements MetadataListener {
         }
 
         void submit(CoordinatorShard<KvStateMachine> shard, KvRequest request) {
-            if (!response.isDone()) {
+            if (request.hasKeepAlive()) { // even if writes fill the queue, or they would expire every lease
+                shard.submitUnchecked(state -> run(shard, state, request), shard.afterConfirmation(this));
+            } else if (!response.isDone()) {
                 shard.submit(state -> run(shard, state, request), this);
             }
         }

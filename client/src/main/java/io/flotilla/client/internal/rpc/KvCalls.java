@@ -154,7 +154,7 @@ public final class KvCalls {
          * @param requests gives the request whenever a call is opened
          */
         public @Nullable WatchKeysResponse read(Supplier<WatchKeysRequest> requests, long deadlineNanos) {
-            do {
+            while (!closed) {
                 BlockingClientCall<?, WatchKeysResponse> open = call == null ? open(requests.get()) : call;
                 try {
                     long silenceLeftNanos = Math.max(0, heardNanos + SILENCE_NANOS - clock.nanos());
@@ -180,7 +180,10 @@ public final class KvCalls {
                     throw FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, "interrupted while watching")
                             .exception();
                 }
-            } while (!closed && deadlineNanos - clock.nanos() > 0);
+                if (deadlineNanos - clock.nanos() <= 0) {
+                    break;
+                }
+            }
             return null;
         }
 

@@ -43,9 +43,15 @@ public abstract class KvClient {
             clients.add(new KvWriter(ports.apply("writer" + i), "writer" + i));
             clients.add(new KvLocker(ports.apply("locker" + i), "locker" + i));
         }
+        // Only one lease is short: its expiry at a cut-off leader would block that leader's later responses.
+        int hurried = clients.get(0).random.nextInt(brokers);
         for (int i = 0; i < brokers; i++) {
             clients.add(new KvReader(ports.apply("reader" + i), "reader" + i, i));
-            clients.add(new KvLeaseHolder(ports.apply("holder" + i), "holder" + i, i));
+            clients.add(new KvLeaseHolder(
+                    ports.apply("holder" + i),
+                    "holder" + i,
+                    i,
+                    i == hurried ? KvLeaseHolder.SHORT_TTL_MS : KvLeaseHolder.LONG_TTL_MS));
         }
         clients.add(new KvWatcher(ports.apply("watcher"), "/hot/", false));
         clients.forEach(client -> client.port.after(1, client::next));

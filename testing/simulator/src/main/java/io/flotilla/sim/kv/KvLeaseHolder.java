@@ -5,15 +5,18 @@ import io.flotilla.proto.v1.KeepAliveRequest;
 import io.flotilla.proto.v1.KvServiceGrpc;
 import io.flotilla.proto.v1.TxnRequest;
 
-/** Keeps a key under a short lease, which it renews through one broker, even if that is cut off. */
+/** Keeps a key under a lease, which it renews through one broker, even if that is cut off. */
 final class KvLeaseHolder extends KvClient {
-    private static final int TTL_MS = 2_000;
+    static final int SHORT_TTL_MS = 2_000;
+    static final int LONG_TTL_MS = 12_000;
 
     private final int broker;
+    private final int ttlMs;
 
-    KvLeaseHolder(KvPort port, String name, int broker) {
+    KvLeaseHolder(KvPort port, String name, int broker, int ttlMs) {
         super(port, name);
         this.broker = broker;
+        this.ttlMs = ttlMs;
     }
 
     @Override
@@ -22,7 +25,7 @@ final class KvLeaseHolder extends KvClient {
                 broker,
                 1,
                 KvServiceGrpc.getGrantLeaseMethod(),
-                GrantLeaseRequest.newBuilder().setTtlMs(TTL_MS).build(),
+                GrantLeaseRequest.newBuilder().setTtlMs(ttlMs).build(),
                 granted -> granted.ifPresentOrElse(
                         lease -> {
                             var txn =
@@ -39,7 +42,7 @@ final class KvLeaseHolder extends KvClient {
 
     private void renew(long lease) {
         within(
-                TTL_MS / 2,
+                SHORT_TTL_MS / 2,
                 () -> call(
                         broker,
                         1,

@@ -57,6 +57,9 @@ public final class SimulatedKv implements Predicate {
     private long snapshots;
     private boolean lossy;
 
+    /** Whether the witness lacks committed records, because the leader's copy on disk is corrupt. */
+    private boolean behind;
+
     public SimulatedKv(ClientContext context, ClusterView cluster) {
         this.context = context;
         this.logs = new CommittedLogs(cluster);
@@ -145,6 +148,7 @@ public final class SimulatedKv implements Predicate {
                     .ifPresent(start -> observer.deleting(partition, start));
             logs.poll(partition).forEach(this::onCommitted);
             lossy = !logs.isIntact(partition);
+            behind = logs.history(partition).isBehind();
         });
     }
 
@@ -181,7 +185,9 @@ public final class SimulatedKv implements Predicate {
 
     /** After {@link #kill}: describes the leases that have not expired. */
     public Optional<String> unexpired() {
-        return lossy || leases.isEmpty() ? Optional.empty() : Optional.of("leases " + leases + " have not expired");
+        return lossy || behind || leases.isEmpty()
+                ? Optional.empty()
+                : Optional.of("leases " + leases + " have not expired");
     }
 
     /**
@@ -191,7 +197,7 @@ public final class SimulatedKv implements Predicate {
         counts = KvChecker.check(witness, calls, (rule, text) -> {
             throw new Violation(rule.name(), text);
         });
-        if (complete && !lossy && counts.beyondWitness() > 0) {
+        if (complete && !lossy && !behind && counts.beyondWitness() > 0) {
             throw new Violation(
                     KvChecker.Rule.KvLinearizable.name(),
                     counts.beyondWitness() + " calls saw a revision that is not committed");

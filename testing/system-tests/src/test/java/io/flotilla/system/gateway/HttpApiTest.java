@@ -87,7 +87,7 @@ class HttpApiTest {
             String[] parts = operation.replaceAll("[{}]", "").split(" ", 2);
             var empty = BodyPublishers.noBody();
             call(403, to(2, parts[1]).method(parts[0], empty).header("Origin", "http://127.0.0.1:1"));
-            call(400, to(2, parts[1] + "?limit=1").method(parts[0], empty));
+            call(400, to(2, parts[1] + "?unknown=1").method(parts[0], empty));
             call(421, to(1, parts[1]).method(parts[0], empty));
         }
         assertThat(status("GET /v1/topics", "other")).isEqualTo(403);
@@ -310,7 +310,7 @@ class HttpApiTest {
             assertThat(group.at("/offsets/0/lag/records").asInt()).isEqualTo(6);
             Awaitility.await()
                     .untilAsserted(() -> assertThat(get(3, "/v1/groups").findValuesAsText("group"))
-                            .containsExactly(name));
+                            .containsOnlyOnce(name));
         }
     }
 

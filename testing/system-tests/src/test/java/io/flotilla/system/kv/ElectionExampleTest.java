@@ -3,12 +3,17 @@ package io.flotilla.system.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.Repository;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.FlotillaCluster;
 import io.flotilla.testkit.internal.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -45,15 +50,18 @@ class ElectionExampleTest {
                 awaitLines(bob, bob.output().size() + 2);
             }
         }
-        KvTool read = KvTool.run(
-                "console-consumer",
-                CLUSTER.bootstrapServers(),
-                "--topic",
-                "orders",
-                "--from-beginning",
-                "--max-messages",
-                "4");
-        assertThat(read.output()).containsPattern("^(alice\n)+(bob\n)+(?!alice)");
+        try (var client = new StubClient(CLUSTER.bootstrapServers())) {
+            List<String> writers = new ArrayList<>();
+            var responses = client.streams()
+                    .read(ReadRequest.newBuilder().setTopic("orders").build());
+            while (Collections.frequency(writers, "bob") < 3) {
+                responses
+                        .next()
+                        .getRecordsList()
+                        .forEach(record -> writers.add(record.getValue().toStringUtf8()));
+            }
+            assertThat(String.join("", writers)).matches("(alice)+(bob)+");
+        }
     }
 
     private static void awaitLines(ClientProcess process, int count) {

@@ -27,7 +27,7 @@ class KvLogTest {
     @RegisterExtension
     static final InProcessCluster CLUSTER = InProcessCluster.ofNodes(3, Map.of("kv.history.max.bytes", "2000000"));
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(120);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final byte[] LARGEST = new byte[256 << 10];
 
     private final Kv kv = new Kv(CLUSTER.config(Map.of()));

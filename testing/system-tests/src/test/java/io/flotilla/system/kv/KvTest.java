@@ -20,6 +20,7 @@ import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.FreePorts;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -199,6 +200,35 @@ class KvTest {
             holder.close();
             assertThat(waiter.get().token()).isGreaterThan(holder.token());
             holder = waiter.get();
+        }
+    }
+
+    @Test
+    void aLockThatTheClientDoesNotKnowOfIsReleasedByTheNextRenewal() {
+        KvLease lease = kv.lease(Duration.ofSeconds(9));
+        try (var stub = new StubClient(CLUSTER.address(1))) { // as a call whose response was lost
+            assertThat(KvServiceGrpc.newBlockingStub(stub.channel())
+                            .lock(LockRequest.newBuilder()
+                                    .setName("/l")
+                                    .setLease(lease.id())
+                                    .build())
+                            .hasLock())
+                    .isTrue();
+        }
+
+        assertThat(kv.tryLock("/l", kv.lease(TIMEOUT), new byte[0], TIMEOUT)).isPresent();
+        assertThat(lease.lost()).isNotDone();
+    }
+
+    @Test
+    void aNewClientWritesPastADeadBrokerAfterTheHistoryHasWrapped() {
+        IntStream.range(0, 10).forEach(i -> kv.put("/busy", LARGEST));
+
+        for (int i = 1; i <= 10; i++) {
+            try (var fresh = new Kv(
+                    Map.of("bootstrap.servers", "127.0.0.1:" + FreePorts.take(1).get(0) + "," + CLUSTER.address(1)))) {
+                assertThat(fresh.add("/n", 1)).isEqualTo(i);
+            }
         }
     }
 

@@ -46,9 +46,11 @@ class KvToolsTest {
         assertThat(kv(0, "ls", "/c/")).containsPattern("/c/a +" + revision + " +" + revision + " +- +7");
         assertThat(kv(1, "put", "/c/a", "x", "--if-revision", "0")).contains("nothing changed");
         assertThat(kv(0, "add", "/c/n", "-3")).isEqualToIgnoringNewLines("-3");
-        assertThat(kv(0, "put", "/c/q-", "@@job", "--sequential")).matches("/c/q-\\d{19}\n");
+        assertThat(kv(0, "put", "/c/q-", "job", "--sequential")).matches("/c/q-\\d{19}\n");
         assertThat(kv(0, "delete", "/c/", "--prefix")).isEqualToIgnoringNewLines("4");
         assertThat(kv(1, "get", "/c/a")).contains("does not exist");
+        kv(0, "put", "/at", "@" + folder.resolve("value"));
+        assertThat(kv(0, "get", "/at")).startsWith("@/");
         assertThat(kv(2, "get", "/c/a", "--prefix")).contains("--prefix requires watch or delete");
         assertThat(kv(2, "delete", "", "--prefix")).contains("every key");
         assertThat(Scrape.get(CLUSTER.httpAddress(1), "/metrics").body()).containsPattern("flotilla_kv_leader\\S* 1");

@@ -41,6 +41,12 @@ public final class HttpApiSpec {
                                 method.toUpperCase(Locale.ROOT) + " " + path,
                                 Stream.of(item, operation)
                                         .flatMap(node -> node.path("parameters").valueStream())
+                                        .map(parameter -> parameter.has("$ref")
+                                                ? document.at(parameter
+                                                        .get("$ref")
+                                                        .asText()
+                                                        .substring(1))
+                                                : parameter)
                                         .filter(parameter ->
                                                 parameter.path("in").asText().equals("query"))
                                         .map(parameter -> parameter.get("name").asText())
