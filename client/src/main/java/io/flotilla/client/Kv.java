@@ -1,14 +1,13 @@
 package io.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.client.internal.loop.ClientLoop;
 import io.flotilla.client.internal.routing.Backoff;
-import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.rpc.KvCalls;
+import io.flotilla.client.internal.rpc.TransportWiring;
+import io.flotilla.client.internal.rpc.TxnBatcher;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
-import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.DescribeStoreRequest;
 import io.flotilla.proto.v1.DescribeStoreResponse;
@@ -59,8 +58,8 @@ public final class Kv implements AutoCloseable {
     final Clock clock = ClientWiring.clock();
     final KvCalls calls;
 
-    private final ClientEngine engine;
-    private final MetadataFollower metadata;
+    private final TxnBatcher batcher;
+    private final TransportWiring network;
     private final Duration apiTimeout;
     private final String idPrefix = ClientWiring.memberId() + "-";
     private final AtomicLong ids = new AtomicLong();
@@ -68,7 +67,7 @@ public final class Kv implements AutoCloseable {
     private final Set<KvLease> leases = ConcurrentHashMap.newKeySet();
     private final Set<KvWatch> watches = ConcurrentHashMap.newKeySet();
 
-    private volatile List<Endpoint> brokers;
+    private volatile boolean described;
     private volatile long revisionStaleNanos = clock.nanos();
     private volatile boolean closed;
 
@@ -78,31 +77,19 @@ public final class Kv implements AutoCloseable {
     public Kv(Map<?, ?> config) {
         AdminConfig parsed = AdminConfig.of(config);
         this.apiTimeout = Duration.ofMillis(parsed.apiTimeoutMs());
-        this.brokers = parsed.client().bootstrap();
-        this.engine = new ClientEngine("flotilla-kv", parsed.client(), new BrokerDiscovery());
-        this.metadata = engine.metadata(ClientWiring.random());
+
+        this.network = ClientWiring.transport(parsed.client());
         this.calls = new KvCalls(
-                engine.channels(),
-                () -> brokers,
+                network.channels(),
+                parsed.client().bootstrap(),
                 () -> new Backoff(parsed.client().retries(), ClientWiring.random()),
                 clock,
                 ClientWiring.random().nextInt());
-        engine.start();
-    }
-
-    private final class BrokerDiscovery implements ClientLoop.Body {
-        @Override
-        public long advance(long nowNanos) {
-            long waitNanos = metadata.advance(nowNanos);
-            brokers = engine.brokers(metadata).stream().distinct().toList();
-            return waitNanos;
-        }
-
-        @Override
-        public void crashed(Throwable cause) {} // the loop has logged it, and calls continue with the known brokers
+        this.batcher = new TxnBatcher(calls, clock);
     }
 
     public Optional<KvEntry> get(String key) {
+        discoverBrokers();
         GetResponse response =
                 call(KvCalls.GET, GetRequest.newBuilder().setKey(key).build());
         observe(response.getRevision());
@@ -111,6 +98,7 @@ public final class Kv implements AutoCloseable {
 
     /** Returns all keys with the prefix that the caller may read, in order, as they were at one moment. */
     public List<KvEntry> list(String prefix) {
+        discoverBrokers();
         List<KvEntry> entries = new ArrayList<>();
         var request = ListRequest.newBuilder().setPrefix(prefix);
         while (true) {
@@ -159,7 +147,7 @@ public final class Kv implements AutoCloseable {
             try {
                 TxnRequest attempt =
                         request.setKnownRevision(knownRevision.get()).build();
-                TxnResponse response = calls.call(KvCalls.TXN, () -> attempt, KvCalls.ATTEMPT_NANOS, deadlineNanos);
+                TxnResponse response = batcher.commit(attempt, deadlineNanos);
                 observe(response.getRevision());
                 return new KvTxn.Result(
                         response.getSucceeded(),
@@ -189,6 +177,7 @@ public final class Kv implements AutoCloseable {
      * @param afterRevision starts with the changes after it; if empty, with a snapshot
      */
     public KvWatch watch(String key, boolean prefix, OptionalLong afterRevision) {
+        discoverBrokers();
         var request = WatchKeysRequest.newBuilder().setKey(key).setPrefix(prefix);
         afterRevision.ifPresent(request::setAfterRevision);
         var watch = new KvWatch(this, request);
@@ -204,6 +193,7 @@ public final class Kv implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("the client is closed");
         }
+        discoverBrokers();
         var request =
                 GrantLeaseRequest.newBuilder().setTtlMs((int) ttl.toMillis()).build();
         long[] sentNanos = new long[1];
@@ -264,6 +254,8 @@ public final class Kv implements AutoCloseable {
     public KvStatus status() {
         DescribeStoreResponse store = call(KvCalls.DESCRIBE_STORE, DescribeStoreRequest.getDefaultInstance());
         observe(store.getRevision());
+        calls.onDescribed(store);
+        described = true;
         return new KvStatus(
                 store.getRevision(),
                 store.getHistoryStartRevision(),
@@ -280,6 +272,12 @@ public final class Kv implements AutoCloseable {
 
     void unlock(LockToken lock) {
         call(KvCalls.UNLOCK, UnlockRequest.newBuilder().setLock(lock).build());
+    }
+
+    private void discoverBrokers() {
+        if (!described) {
+            status();
+        }
     }
 
     private void observe(long revision) {
@@ -309,6 +307,6 @@ public final class Kv implements AutoCloseable {
         closed = true;
         watches.forEach(KvWatch::close);
         leases.forEach(KvLease::close);
-        engine.close(metadata::close);
+        network.close();
     }
 }

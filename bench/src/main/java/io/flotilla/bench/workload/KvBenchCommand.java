@@ -45,8 +45,8 @@ public final class KvBenchCommand implements Callable<Integer> {
 
     @Option(
             names = "--warm-up",
-            description = "seconds of writes per service, and a quarter as many of locks (default 60)")
-    private int warmUp = 60;
+            description = "seconds of writes per service, and a quarter as many of locks (default 120)")
+    private int warmUp = 120;
 
     @Option(names = "--duration", description = "seconds per round and metric (default 4)")
     private int duration = 4;
@@ -121,7 +121,7 @@ public final class KvBenchCommand implements Callable<Integer> {
         contenders.add(new Contender(name, driver, nodes, new ArrayList<>()));
         driver.await("ready");
         run(driver, "lock", warmUp / 4);
-        run(driver, "put", warmUp);
+        run(driver, "put", name.equals("etcd") ? warmUp / 4 : warmUp); // etcd has no JIT compiler
     }
 
     private static double run(Driver driver, String load, int seconds) throws IOException {

@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.KeyOperation;
 import io.flotilla.proto.v1.ListRequest;
 import io.flotilla.proto.v1.LockRequest;
 import io.flotilla.proto.v1.LockToken;
+import io.flotilla.proto.v1.TxnBatchRequest;
 import io.flotilla.proto.v1.TxnRequest;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import java.nio.charset.StandardCharsets;
@@ -104,6 +105,10 @@ public final class KvLimits {
         request.getConditionsList().forEach(KvLimits::check);
         request.getOperationsList().forEach(KvLimits::check);
         checkSize("the transaction", request.getSerializedSize(), TXN_BYTES_MAX, "split it");
+    }
+
+    public static void check(TxnBatchRequest request) {
+        checkRange("the number of transactions", request.getTransactionsCount(), 1, TXN_ITEMS_MAX);
     }
 
     private static void check(KeyCondition condition) {

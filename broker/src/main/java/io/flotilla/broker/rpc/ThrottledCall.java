@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream> {
     private static final Set<String> PRODUCING =
-            Set.of("Produce", "Publish", "PublishStream", "Transact", "Put", "Txn", "Lock");
+            Set.of("Produce", "Publish", "PublishStream", "Transact", "Put", "Txn", "TxnBatch", "Lock");
     private static final Set<String> CONSUMING =
             Set.of("Fetch", "Read", "Consume", "Receive", "ReceiveStream", "Get", "List", "WatchKeys");
 

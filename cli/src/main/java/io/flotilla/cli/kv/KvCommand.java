@@ -226,7 +226,7 @@ public final class KvCommand implements Callable<Integer> {
     }
 
     private void watch(Kv kv, String key, KvPrinter printer) throws IOException, CommandFailure {
-        kv.status(); // fails if no broker responds, whereas a watch would keep trying
+
         try (KvWatch watch =
                 kv.watch(key, prefix, afterRevision == null ? OptionalLong.empty() : OptionalLong.of(afterRevision))) {
             while (true) {

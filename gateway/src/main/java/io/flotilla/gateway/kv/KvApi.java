@@ -2,14 +2,18 @@ package io.flotilla.gateway.kv;
 
 import com.google.common.base.Suppliers;
 import com.google.protobuf.Message;
+import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.kv.KvRouter;
 import io.flotilla.broker.kv.KvLimits;
 import io.flotilla.broker.network.MemoryPool;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvResponse;
 import io.flotilla.proto.internal.v1.PollChanges;
@@ -34,11 +38,16 @@ import io.flotilla.proto.v1.PutRequest;
 import io.flotilla.proto.v1.PutResponse;
 import io.flotilla.proto.v1.RevokeLeaseRequest;
 import io.flotilla.proto.v1.RevokeLeaseResponse;
+import io.flotilla.proto.v1.TxnBatchRequest;
+import io.flotilla.proto.v1.TxnBatchResponse;
 import io.flotilla.proto.v1.TxnRequest;
 import io.flotilla.proto.v1.TxnResponse;
+import io.flotilla.proto.v1.TxnResult;
 import io.flotilla.proto.v1.UnlockRequest;
 import io.flotilla.proto.v1.UnlockResponse;
 import io.flotilla.proto.v1.WatchKeysRequest;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -152,6 +161,25 @@ public final class KvApi {
                 .thenApply(KvResponse::getTxn);
     }
 
+    public CompletableFuture<TxnBatchResponse> txnBatch(TxnBatchRequest request, CallContext caller) {
+        KvLimits.check(request);
+        List<CompletableFuture<TxnResult>> results = new ArrayList<>();
+        for (TxnRequest txn : request.getTransactionsList()) {
+            results.add(CompletableFuture.completedFuture(txn)
+                    .thenCompose(same -> txn(same, caller))
+                    .handle((response, failure) -> failure == null
+                            ? TxnResult.newBuilder().setResponse(response).build()
+                            : TxnResult.newBuilder()
+                                    .setError(Errors.toMessage(StatusErrors.ofFailure(CallbackFuture.cause(failure))))
+                                    .build()));
+        }
+        return CompletableFutures.allAsList(results)
+                .thenApply(all -> TxnBatchResponse.newBuilder()
+                        .addAllResults(all)
+                        .setLeaderEndpoint(router.leaderEndpoint())
+                        .build());
+    }
+
     public CompletableFuture<GrantLeaseResponse> grant(GrantLeaseRequest request, CallContext caller) {
         KvLimits.check(request);
         access.requireAny(caller, AclOperation.WRITE, "");
@@ -209,7 +237,18 @@ public final class KvApi {
     public CompletableFuture<DescribeStoreResponse> describe(CallContext caller) {
         access.requireReadOrWrite(caller);
         return call(KvRequest.newBuilder().setDescribe(DescribeStoreRequest.getDefaultInstance()), caller)
-                .thenApply(KvResponse::getDescribe);
+                .thenApply(response -> response.getDescribe().toBuilder()
+                        .setLeaderEndpoint(router.leaderEndpoint())
+                        .addAllBrokerEndpoints(brokerEndpoints())
+                        .build());
+    }
+
+    private List<String> brokerEndpoints() {
+        return context.image().get().brokers().all().stream()
+                .filter(broker -> !broker.fenced())
+                .map(broker -> router.clientEndpoint(broker.brokerId()))
+                .filter(endpoint -> !endpoint.isEmpty())
+                .toList();
     }
 
     private String orNewId(String given) {

@@ -22,6 +22,7 @@ public final class KvServices {
                         .unary(KvServiceGrpc.getPutMethod(), kv::put)
                         .unary(KvServiceGrpc.getDeleteMethod(), kv::delete)
                         .unary(KvServiceGrpc.getTxnMethod(), kv::txn)
+                        .unary(KvServiceGrpc.getTxnBatchMethod(), kv::txnBatch)
                         .stream(
                                 KvServiceGrpc.getWatchKeysMethod(),
                                 (call, caller) -> new ServerStreamCall<>(

@@ -140,6 +140,20 @@ public final class KvRouter implements MetadataListener {
         });
     }
 
+    /** Empty if the broker has none. */
+    public String clientEndpoint(int brokerId) {
+        return locator.clientEndpoint(brokerId);
+    }
+
+    /** The client endpoint of the store's leader; empty if it has none. */
+    public String leaderEndpoint() {
+        return locator.locatePartition(0)
+                .map(CoordinatorLocator.Location::state)
+                .filter(PartitionState::hasLeader)
+                .map(state -> locator.clientEndpoint(state.leader()))
+                .orElse("");
+    }
+
     private static FlotillaError unavailable(String message) {
         return FlotillaError.notApplied(ErrorCode.COORDINATOR_NOT_AVAILABLE, message);
     }

@@ -109,6 +109,15 @@ public final class KvCoordinatorService implements MetadataListener {
             }
         }
 
+        /** The commit of a change that came after the request confirms the leadership too. */
+        private void resume(CoordinatorShard<KvStateMachine> shard, KvRequest request, boolean changed) {
+            if (changed && !response.isDone()) {
+                shard.submitUnchecked(loaded -> run(shard, loaded, request), this);
+            } else {
+                submit(shard, request);
+            }
+        }
+
         private CoordinatorResult<KvResponse> run(
                 CoordinatorShard<KvStateMachine> shard, KvStateMachine state, KvRequest request) {
             long nowNanos = ports.clock().nanos();
@@ -133,7 +142,8 @@ public final class KvCoordinatorService implements MetadataListener {
             state.waiting.add(
                     awaited,
                     waitEndNanos,
-                    revision -> ports.loop().execute(() -> submit(shard, resumed(request, revision))),
+                    (revision, changed) ->
+                            ports.loop().execute(() -> resume(shard, resumed(request, revision), changed)),
                     this::onFailure);
             return new CoordinatorResult<>(state.core.takeRecords(), laterResponse -> {});
         }

@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 
 /** The polls and lock requests that wait for a key, indexed so that a change finds them quickly. Loop thread only. */
 final class WaitingRequests {
@@ -27,15 +26,23 @@ final class WaitingRequests {
 
     private long added;
 
-    /** @param resume receives a revision up to which nothing in the range has changed */
+    /** Continues a request. */
+    interface Resume {
+        /**
+         * @param unchangedUntil a revision up to which nothing in the range has changed
+         * @param changed false if the wait has ended instead
+         */
+        void accept(long unchangedUntil, boolean changed);
+    }
+
     private record Waiter(
-            long number, KeyRange range, long deadlineNanos, LongConsumer resume, Consumer<FlotillaError> onFailure) {}
+            long number, KeyRange range, long deadlineNanos, Resume resume, Consumer<FlotillaError> onFailure) {}
 
     int size() {
         return byDeadline.size();
     }
 
-    void add(KeyRange range, long deadlineNanos, LongConsumer resume, Consumer<FlotillaError> onFailure) {
+    void add(KeyRange range, long deadlineNanos, Resume resume, Consumer<FlotillaError> onFailure) {
         var waiter = new Waiter(added++, range, deadlineNanos, resume, onFailure);
         byDeadline.add(waiter);
         byRange.computeIfAbsent(range, absent -> new LinkedHashSet<>()).add(waiter);
@@ -56,7 +63,7 @@ final class WaitingRequests {
         for (int length : prefixLengths.headMap(key.length(), true).keySet()) {
             woken.addAll(byRange.getOrDefault(new KeyRange(key.substring(0, length), true), Set.of()));
         }
-        woken.forEach(waiter -> resume(waiter, previousRevision));
+        woken.forEach(waiter -> resume(waiter, previousRevision, true));
     }
 
     /** Long.MAX_VALUE if no request waits. */
@@ -66,16 +73,16 @@ final class WaitingRequests {
 
     void expire(long nowNanos, long revision) {
         while (nextDeadlineNanos() <= nowNanos) {
-            resume(byDeadline.first(), revision);
+            resume(byDeadline.first(), revision, false);
         }
     }
 
-    private void resume(Waiter waiter, long revision) {
+    private void resume(Waiter waiter, long revision, boolean changed) {
         byDeadline.remove(waiter);
         byRange.computeIfPresent(
                 waiter.range(), (range, waiters) -> waiters.remove(waiter) && waiters.isEmpty() ? null : waiters);
         count(waiter.range(), -1);
-        waiter.resume().accept(revision);
+        waiter.resume().accept(revision, changed);
     }
 
     /** The instance must not be used afterwards. */

@@ -3,6 +3,7 @@ package io.flotilla.client.internal.rpc;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.Clock;
@@ -22,6 +23,8 @@ import io.flotilla.proto.v1.LockRequest;
 import io.flotilla.proto.v1.LockResponse;
 import io.flotilla.proto.v1.RevokeLeaseRequest;
 import io.flotilla.proto.v1.RevokeLeaseResponse;
+import io.flotilla.proto.v1.TxnBatchRequest;
+import io.flotilla.proto.v1.TxnBatchResponse;
 import io.flotilla.proto.v1.TxnRequest;
 import io.flotilla.proto.v1.TxnResponse;
 import io.flotilla.proto.v1.UnlockRequest;
@@ -41,13 +44,15 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Blocking calls of the key-value store, retried across brokers. Thread-safe. */
 public final class KvCalls {
     public static final Method<GetRequest, GetResponse> GET = new Method<>(KvServiceGrpc.getGetMethod());
     public static final Method<ListRequest, ListResponse> LIST = new Method<>(KvServiceGrpc.getListMethod());
-    public static final Method<TxnRequest, TxnResponse> TXN = new Method<>(KvServiceGrpc.getTxnMethod());
+    static final Method<TxnRequest, TxnResponse> TXN = new Method<>(KvServiceGrpc.getTxnMethod());
+    static final Method<TxnBatchRequest, TxnBatchResponse> TXN_BATCH = new Method<>(KvServiceGrpc.getTxnBatchMethod());
     public static final Method<GrantLeaseRequest, GrantLeaseResponse> GRANT_LEASE =
             new Method<>(KvServiceGrpc.getGrantLeaseMethod());
     public static final Method<KeepAliveRequest, KeepAliveResponse> KEEP_ALIVE =
@@ -62,27 +67,29 @@ public final class KvCalls {
     /** A broker retries by itself while the store fails over. After this long, the broker may be the problem. */
     public static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** After a failed call, the leader may be what this client cannot reach. */
+    private static final long AVOID_LEADER_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final ChannelPool channels;
-    private final Supplier<List<Endpoint>> brokers;
+    private final List<Endpoint> bootstrap;
     private final Supplier<Backoff> backoffs;
     private final Clock clock;
     private final AtomicInteger current;
+    private volatile List<Endpoint> brokers;
+    private volatile long preferLeaderNanos;
 
     /** A unary method of KvService, for callers that do not know gRPC. */
     public record Method<Q, R>(MethodDescriptor<Q, R> descriptor) {}
 
     /** @param first selects the broker to start with */
-    public KvCalls(
-            ChannelPool channels,
-            Supplier<List<Endpoint>> brokers,
-            Supplier<Backoff> backoffs,
-            Clock clock,
-            int first) {
+    public KvCalls(ChannelPool channels, List<Endpoint> bootstrap, Supplier<Backoff> backoffs, Clock clock, int first) {
         this.channels = channels;
-        this.brokers = brokers;
+        this.bootstrap = bootstrap;
+        this.brokers = bootstrap;
         this.backoffs = backoffs;
         this.clock = clock;
         this.current = new AtomicInteger(first);
+        this.preferLeaderNanos = clock.nanos();
     }
 
     /**
@@ -91,18 +98,21 @@ public final class KvCalls {
      * @param requests gives the request of each attempt; it must be safe to repeat
      */
     public <Q, R> R call(Method<Q, R> method, Supplier<Q> requests, long attemptNanos, long deadlineNanos) {
+        return call(method, requests, attemptNanos, deadlineNanos, false);
+    }
+
+    /** @param alreadyInDoubt whether an earlier call with the request may have been applied */
+    <Q, R> R call(
+            Method<Q, R> method, Supplier<Q> requests, long attemptNanos, long deadlineNanos, boolean alreadyInDoubt) {
         Backoff backoff = backoffs.get();
-        boolean inDoubt = false;
+        boolean inDoubt = alreadyInDoubt;
         while (true) {
-            int index = current.get();
+            Q request = requests.get();
             FlotillaError error;
             try {
-                CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(
-                        Math.min(attemptNanos, deadlineNanos - clock.nanos()), TimeUnit.NANOSECONDS);
-                return ClientCalls.blockingUnaryCall(
-                        channels.to(broker(index)), method.descriptor(), options, requests.get());
-            } catch (StatusRuntimeException e) {
-                error = onFailure(index, e);
+                return attempt(method, request, clock.nanos() + Math.min(attemptNanos, deadlineNanos - clock.nanos()));
+            } catch (FlotillaException e) {
+                error = e.error();
             }
             inDoubt |= error.outcome() == Outcome.UNKNOWN;
             long pauseNanos = backoff.nextNanos(error);
@@ -112,8 +122,42 @@ public final class KvCalls {
         }
     }
 
+    /** Makes one attempt. */
+    <Q, R> R attempt(Method<Q, R> method, Q request, long deadlineNanos) {
+        int index = current.get();
+        try {
+            CallOptions options =
+                    CallOptions.DEFAULT.withDeadlineAfter(deadlineNanos - clock.nanos(), TimeUnit.NANOSECONDS);
+            return ClientCalls.blockingUnaryCall(channels.to(broker(index)), method.descriptor(), options, request);
+        } catch (StatusRuntimeException e) {
+            throw onFailure(index, e).exception();
+        }
+    }
+
+    /** Learns the brokers and the leader. */
+    public void onDescribed(DescribeStoreResponse store) {
+        Endpoint responder = broker(current.get());
+        brokers = Stream.concat(
+                        bootstrap.stream(),
+                        store.getBrokerEndpointsList().stream().map(Endpoint::parse))
+                .distinct()
+                .toList();
+        current.set(Math.max(0, brokers.indexOf(responder)));
+        onLeader(store.getLeaderEndpoint());
+    }
+
+    /** Sends later calls to the store's leader, which saves forwarding them. */
+    void onLeader(String endpoint) {
+        int index = endpoint.isEmpty() || clock.nanos() - preferLeaderNanos < 0
+                ? -1
+                : brokers.indexOf(Endpoint.parse(endpoint));
+        if (index >= 0) {
+            current.set(index);
+        }
+    }
+
     private Endpoint broker(int index) {
-        List<Endpoint> known = brokers.get();
+        List<Endpoint> known = brokers;
         return known.get(Math.floorMod(index, known.size()));
     }
 
@@ -122,6 +166,7 @@ public final class KvCalls {
         if (error.code().mayPass()) {
             channels.discardUnlessReady(broker(index));
             current.compareAndSet(index, index + 1);
+            preferLeaderNanos = clock.nanos() + AVOID_LEADER_NANOS;
         }
         return error;
     }

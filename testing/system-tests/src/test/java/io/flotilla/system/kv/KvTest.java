@@ -27,7 +27,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +57,7 @@ class KvTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final byte[] LARGEST = new byte[256 << 10];
 
-    private final Kv kv = new Kv(CLUSTER.config(Map.of()));
+    private final Kv kv = new Kv(Map.of("bootstrap.servers", CLUSTER.address(1)));
 
     @AfterEach
     void deleteAllKeys() {
@@ -77,6 +83,39 @@ class KvTest {
         assertThat(kv.add("/n", -2)).isEqualTo(5);
         assertThat(kv.list("/")).extracting(KvEntry::text).containsExactly("c", "5", "x");
         assertThat(kv.get("/config").orElseThrow().createRevision()).isEqualTo(revision);
+    }
+
+    @Test
+    void concurrentWritesShareCallsButNotTheirErrors() throws Exception {
+        kv.put("/text", "not a number");
+        ExecutorService threads = Executors.newFixedThreadPool(16);
+        try {
+            List<Future<Long>> counts = threads.invokeAll(IntStream.range(0, 400)
+                    .<Callable<Long>>mapToObj(i -> () -> kv.add(i % 2 == 0 ? "/n" : "/text", 1))
+                    .toList());
+
+            Set<Long> seen = new TreeSet<>();
+            for (int i = 0; i < counts.size(); i += 2) {
+                seen.add(counts.get(i).get());
+                assertThatThrownBy(counts.get(i + 1)::get).hasMessageContaining("not a 64-bit integer");
+            }
+            assertThat(seen).hasSize(200).contains(1L, 200L);
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    @Test
+    void aClientLearnsTheOtherBrokersFromItsOnlyBootstrapServer() {
+        kv.get("/a");
+        CLUSTER.stop(1);
+        try {
+            assertThat(kv.add("/a", 1)).isEqualTo(1);
+        } finally {
+            CLUSTER.startInOrder(1);
+            CLUSTER.awaitReady(3);
+            CLUSTER.awaitFullIsr();
+        }
     }
 
     @Test

@@ -99,7 +99,7 @@ class AuthorizationRulesTest {
             id.WRITE group.READ topic.READ: GroupsService/CommitOffsets transactional
             key.READ: KvService/Get, KvService/List, KvService/WatchKeys, KvService/DescribeStore
             key.WRITE: KvService/Put, KvService/Delete, KvService/GrantLease, KvService/Lock, KvService/Unlock
-            key.READ key.WRITE: KvService/Txn
+            key.READ key.WRITE: KvService/Txn, KvService/TxnBatch
             authenticated: KvService/KeepAlive, KvService/RevokeLease
             id.WRITE key.WRITE: TransactionService/InitTransactions locked
             id.DESCRIBE: TransactionService/DescribeTransaction

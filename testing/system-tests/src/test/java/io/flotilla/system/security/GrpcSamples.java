@@ -75,6 +75,7 @@ final class GrpcSamples {
             entry("Put", "key: '$topic'"),
             entry("Delete", "key: '$topic'"),
             entry("Txn", "operations { add { key: '$topic' } }"),
+            entry("TxnBatch", "transactions { operations { add { key: '$topic' } } }"),
             entry("Lock", "name: '$topic' lease: 1 wait_ms: 0"),
             entry("Unlock", "lock { name: '$topic' token: 1 }"),
             entry(
