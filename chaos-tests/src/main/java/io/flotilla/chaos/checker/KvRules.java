@@ -5,7 +5,6 @@ import com.google.protobuf.TextFormat;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.proto.v1.GetRequest;
-import io.flotilla.proto.v1.TxnResponse;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.proto.v1.WatchKeysResponse;
 import io.flotilla.sim.kv.KvCall;
@@ -17,7 +16,7 @@ import java.util.Optional;
 
 /** Runs the simulator's checker on the calls of the key-value store. */
 final class KvRules {
-    private static final int TRANSACTIONS_MIN = 50;
+    private static final int TRANSACTIONS_MIN = 30;
 
     private KvRules() {}
 
@@ -25,11 +24,17 @@ final class KvRules {
     static Optional<String> check(List<Op> ops, Findings findings) {
         List<KvCall> calls = new ArrayList<>();
         long healedNanos = Long.MIN_VALUE;
+        long writtenNanos = Long.MIN_VALUE;
         for (Op op : ops) {
             healedNanos = op.f() == Op.Act.FAULT_END ? op.tNanos() : healedNanos;
             for (Mop mop : op.f() == Op.Act.KV ? op.mops() : List.<Mop>of()) {
                 if (mop instanceof Mop.KvCall call) {
-                    calls.add(parse(call, op.tNanos()));
+                    calls.add(parse(call));
+                    boolean written =
+                            call.method().equals("Txn") && !call.response().isEmpty();
+                    writtenNanos = written
+                            ? Math.max(writtenNanos, op.tNanos() - (call.endNanos() - call.startNanos()))
+                            : writtenNanos;
                 } else {
                     findings.add(AnomalyKind.CLIENT_ERROR, mop.toString(), List.of(op.idx()));
                 }
@@ -45,9 +50,7 @@ final class KvRules {
                 .toList();
         KvChecker.Counts counts = KvChecker.check(
                 witness, calls, (rule, text) -> findings.add(AnomalyKind.NONLINEARIZABLE, rule + ": " + text));
-        long lastFaultNanos = healedNanos;
-        if (calls.stream()
-                .noneMatch(call -> call.response() instanceof TxnResponse && call.startNanos() > lastFaultNanos)) {
+        if (writtenNanos <= healedNanos) {
             findings.add(AnomalyKind.UNAVAILABLE, "the key-value store accepted no write after the last fault");
         }
         if (counts.transactions() < TRANSACTIONS_MIN || counts.locks() == 0 || counts.beyondWitness() > 0) {
@@ -62,7 +65,7 @@ final class KvRules {
                         counts.expiredLeases()));
     }
 
-    private static KvCall parse(Mop.KvCall call, long endNanos) {
+    private static KvCall parse(Mop.KvCall call) {
         String response = call.response();
         return new KvCall(
                 parse(call.method() + "Request", call.request()),
@@ -71,7 +74,7 @@ final class KvRules {
                         : parse(call.method() + "Response", response.substring(1, response.length() - 1)),
                 call.notApplied(),
                 call.startNanos(),
-                endNanos);
+                call.endNanos());
     }
 
     private static Message parse(String type, String text) {

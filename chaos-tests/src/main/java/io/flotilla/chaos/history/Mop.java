@@ -72,8 +72,10 @@ public sealed interface Mop {
      * A finished call of the key-value store, with its messages in protobuf's text format.
      *
      * @param response in braces; empty if the call failed
+     * @param startNanos on the driver's clock, like endNanos. Unlike the operation's time, a merge does not shift them
      */
-    record KvCall(String method, String request, String response, boolean notApplied, long startNanos) implements Mop {}
+    record KvCall(String method, String request, String response, boolean notApplied, long startNanos, long endNanos)
+            implements Mop {}
 
     /** The node that a fault hits. */
     record Node(int node) implements Mop {}

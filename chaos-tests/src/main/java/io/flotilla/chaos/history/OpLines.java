@@ -24,7 +24,7 @@ import java.util.Set;
  * {@code faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]},
  * {@code ["fault",name,[nodes],detail,survivable]}, {@code ["client",workload]}, {@code ["failure",message]},
  * {@code ["ack",key,type,[offsets]]}, {@code ["state_epoch",key,epoch]},
- * {@code ["kv",method,request,response,notApplied,startNanos]}.
+ * {@code ["kv",method,request,response,notApplied,startNanos,endNanos]}.
  */
 final class OpLines {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -68,7 +68,15 @@ final class OpLines {
         } else if (mop instanceof Mop.StateEpoch state) {
             array(json, "state_epoch", state.key(), state.epoch());
         } else if (mop instanceof Mop.KvCall call) {
-            array(json, "kv", call.method(), call.request(), call.response(), call.notApplied(), call.startNanos());
+            array(
+                    json,
+                    "kv",
+                    call.method(),
+                    call.request(),
+                    call.response(),
+                    call.notApplied(),
+                    call.startNanos(),
+                    call.endNanos());
         } else if (mop instanceof Mop.Leader leader) {
             array(json, "leader", leader.key(), leader.node(), leader.epoch());
         } else if (mop instanceof Mop.Node node) {
@@ -155,7 +163,8 @@ final class OpLines {
                         mop.required(2).asText(),
                         mop.required(3).asText(),
                         mop.required(4).asBoolean(),
-                        number(mop, 5));
+                        number(mop, 5),
+                        number(mop, 6));
             case "leader" -> new Mop.Leader(key(mop), (int) number(mop, 2), number(mop, 3));
             case "node" -> new Mop.Node((int) number(mop, 1));
             case "digest" ->

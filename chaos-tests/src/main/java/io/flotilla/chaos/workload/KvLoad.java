@@ -8,6 +8,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.DescribeStoreRequest;
 import io.flotilla.proto.v1.KvServiceGrpc;
+import io.flotilla.proto.v1.TxnResponse;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.proto.v1.WatchKeysResponse;
 import io.flotilla.sim.kv.KvCall;
@@ -24,6 +25,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
@@ -49,6 +51,9 @@ final class KvLoad implements KvPort {
 
     private volatile long witnessedRevision;
 
+    /** When the last transaction that got a response started. */
+    private volatile long writtenNanos = Long.MIN_VALUE;
+
     KvLoad(Load load, GrpcBrokers brokers, int brokerCount, Clock clock, RandomGenerator random) {
         this.load = load;
         this.brokers = brokers;
@@ -59,16 +64,23 @@ final class KvLoad implements KvPort {
         this.clients = KvClient.startAll(brokerCount, name -> this);
     }
 
-    /** Stops the clients, and waits until the witness has seen all that they have. */
+    /** Lets a write succeed, stops the clients, and waits until the witness has seen all that they have. */
     void end() {
+        long endingNanos = clock.nanos();
+        await(() -> writtenNanos > endingNanos);
         clients.forEach(KvClient::stop);
         load.pause(LAST_CALLS_MS);
         after(0, this::readRevision);
+        await(() -> witnessedRevision >= seenRevision);
+        loop.shutdownNow();
+    }
+
+    /** After a timeout, the checker reports what is missing. */
+    private void await(BooleanSupplier condition) {
         long startNanos = clock.nanos();
-        while (witnessedRevision < seenRevision && clock.nanos() - startNanos < END_NANOS) {
+        while (!condition.getAsBoolean() && clock.nanos() - startNanos < END_NANOS) {
             load.pause(100);
         }
-        loop.shutdownNow();
     }
 
     private void readRevision() {
@@ -154,10 +166,13 @@ final class KvLoad implements KvPort {
                                     KvCall.text(call.request()),
                                     call.response() == null ? "" : "{" + KvCall.text(call.response()) + "}",
                                     call.notApplied(),
-                                    call.startNanos())));
+                                    call.startNanos(),
+                                    call.endNanos())));
         }
         if (witness && call.response() instanceof WatchKeysResponse update) {
             witnessedRevision = update.getRevision();
+        } else if (call.response() instanceof TxnResponse) {
+            writtenNanos = Math.max(writtenNanos, call.startNanos());
         }
     }
 }

@@ -99,7 +99,7 @@ class StubLanguagesTest {
     void examplesProduceConsumeAndCommit(String language, String key, String group) throws IOException {
         require(language);
         List<String> commands = readmeCommands(language).stream()
-                .filter(command -> !command.contains("transform") && !command.contains("worker"))
+                .filter(command -> !command.matches(".*(transform|worker|election).*"))
                 .toList();
         assertThat(commands).hasSize(2);
         for (String command : commands) {

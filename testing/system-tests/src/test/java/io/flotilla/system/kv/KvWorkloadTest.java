@@ -52,7 +52,8 @@ class KvWorkloadTest {
                 call(last).request(),
                 call(gets.get(0)).response(),
                 false,
-                call(last).startNanos());
+                call(last).startNanos(),
+                call(last).endNanos());
         ops.set(
                 ops.indexOf(last),
                 new Op(last.idx(), last.process(), last.type(), last.f(), List.of(stale), last.tNanos()));
