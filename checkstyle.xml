@@ -83,6 +83,6 @@
   <module name="SuppressionSingleFilter">
     <!-- The packages of PurityRules.PURE. ArchUnit cannot see synchronized blocks. -->
     <property name="id" value="pureLock"/>
-    <property name="files" value="^(?!.*/src/main/java/io/flotilla/(model|sim/disk|quorum/(log|command|placement|liveness)|broker/(isr|group|share|transaction))/)"/>
+    <property name="files" value="^(?!.*/src/main/java/io/flotilla/(model|sim/disk|quorum/(log|command|placement|liveness)|broker/(isr|group|kv|share|transaction))/)"/>
   </module>
 </module>

@@ -227,7 +227,7 @@ public final class WorkloadCommand implements Callable<Integer> {
             case TRANSFER, TRANSFORM, KAFKA_TRANSFER, KAFKA_TRANSFORM ->
                 start(name, () -> new Bank(load, kafkaConfig).run(workload, index, random));
             case KV -> {
-                var kv = new KvLoad(load, brokers, bootstrapServer.split(",", -1).length, clock, random);
+                var kv = new GrpcKvLoad(load, brokers, bootstrapServer.split(",", -1).length, clock, random);
                 endings.add(kv::end);
             }
             case CONSUME -> start(name, () -> GrpcConsumer.run(load, brokers, index, index == 0, random));

@@ -223,6 +223,7 @@ final class ImportRules {
     private static boolean mayUseGrpc(JavaClass type) {
         String packageName = type.getPackageName();
         boolean adapterPackage = Stream.of(
+                        "io.flotilla.bench.drive",
                         "io.flotilla.chaos.workload",
                         "io.flotilla.broker.peer",
                         "io.flotilla.broker.fetcher",

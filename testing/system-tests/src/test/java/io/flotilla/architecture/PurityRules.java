@@ -134,6 +134,7 @@ final class PurityRules {
         return Stream.of(
                                 "io.flotilla.quorum.command",
                                 "io.flotilla.broker.group",
+                                "io.flotilla.broker.kv",
                                 "io.flotilla.broker.share",
                                 "io.flotilla.broker.transaction",
                                 "io.flotilla.model.wire")

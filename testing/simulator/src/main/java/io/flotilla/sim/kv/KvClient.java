@@ -8,7 +8,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.proto.v1.KeyOperation;
 import io.flotilla.proto.v1.PutRequest;
 import io.flotilla.sim.check.Violation;
-import io.grpc.MethodDescriptor;
+import io.flotilla.sim.rpc.StubMethod;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -97,19 +97,19 @@ public abstract class KvClient {
 
     /** Makes and records a call. Each retry goes to the next broker. The result is empty if it failed. */
     final <Q extends Message, R extends Message> void call(
-            int broker, int attempts, MethodDescriptor<Q, R> method, Q request, Consumer<Optional<R>> then) {
+            int broker, int attempts, StubMethod<Q, R> method, Q request, Consumer<Optional<R>> then) {
         new Call<>(method, request, then).attempt(broker, attempts);
     }
 
     private final class Call<Q extends Message, R extends Message> {
-        private final MethodDescriptor<Q, R> method;
+        private final StubMethod<Q, R> method;
         private final Q request;
         private final Consumer<Optional<R>> then;
         private final long startNanos = port.nanos();
         private @Nullable R response;
         private boolean inDoubt;
 
-        Call(MethodDescriptor<Q, R> method, Q request, Consumer<Optional<R>> then) {
+        Call(StubMethod<Q, R> method, Q request, Consumer<Optional<R>> then) {
             this.method = method;
             this.request = request;
             this.then = then;

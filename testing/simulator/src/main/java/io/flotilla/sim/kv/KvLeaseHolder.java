@@ -4,6 +4,7 @@ import io.flotilla.proto.v1.GrantLeaseRequest;
 import io.flotilla.proto.v1.KeepAliveRequest;
 import io.flotilla.proto.v1.KvServiceGrpc;
 import io.flotilla.proto.v1.TxnRequest;
+import io.flotilla.sim.rpc.StubMethod;
 
 /** Keeps a key under a lease, which it renews through one broker, even if that is cut off. */
 final class KvLeaseHolder extends KvClient {
@@ -24,7 +25,7 @@ final class KvLeaseHolder extends KvClient {
         call(
                 broker,
                 1,
-                KvServiceGrpc.getGrantLeaseMethod(),
+                new StubMethod<>(KvServiceGrpc.getGrantLeaseMethod()),
                 GrantLeaseRequest.newBuilder().setTtlMs(ttlMs).build(),
                 granted -> granted.ifPresentOrElse(
                         lease -> {
@@ -33,7 +34,7 @@ final class KvLeaseHolder extends KvClient {
                             call(
                                     broker,
                                     1,
-                                    KvServiceGrpc.getTxnMethod(),
+                                    new StubMethod<>(KvServiceGrpc.getTxnMethod()),
                                     txn.build(),
                                     result -> renew(lease.getLease()));
                         },
@@ -46,7 +47,7 @@ final class KvLeaseHolder extends KvClient {
                 () -> call(
                         broker,
                         1,
-                        KvServiceGrpc.getKeepAliveMethod(),
+                        new StubMethod<>(KvServiceGrpc.getKeepAliveMethod()),
                         KeepAliveRequest.newBuilder().setLease(lease).build(),
                         renewed -> {
                             if (renewed.isPresent()) {

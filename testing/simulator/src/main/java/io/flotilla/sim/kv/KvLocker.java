@@ -12,6 +12,7 @@ import io.flotilla.proto.v1.RevokeLeaseRequest;
 import io.flotilla.proto.v1.TransactionServiceGrpc;
 import io.flotilla.proto.v1.TxnRequest;
 import io.flotilla.proto.v1.UnlockRequest;
+import io.flotilla.sim.rpc.StubMethod;
 
 /**
  * Contends for a lock. As its holder, it writes a key and initializes a transactional id with its token, without
@@ -34,7 +35,7 @@ final class KvLocker extends KvClient {
         call(
                 random.nextInt(100),
                 2,
-                KvServiceGrpc.getGrantLeaseMethod(),
+                new StubMethod<>(KvServiceGrpc.getGrantLeaseMethod()),
                 GrantLeaseRequest.newBuilder().setTtlMs(ttlMs).build(),
                 granted -> granted.ifPresentOrElse(
                         lease -> {
@@ -51,7 +52,7 @@ final class KvLocker extends KvClient {
                 call(
                         random.nextInt(100),
                         2,
-                        KvServiceGrpc.getKeepAliveMethod(),
+                        new StubMethod<>(KvServiceGrpc.getKeepAliveMethod()),
                         KeepAliveRequest.newBuilder().setLease(lease).build(),
                         result -> renew(lease));
             }
@@ -69,7 +70,7 @@ final class KvLocker extends KvClient {
                 .setValue(ByteString.copyFromUtf8(unique()))
                 .setRequestId(unique())
                 .setWaitMs(random.nextInt(4) * 1_000L);
-        call(random.nextInt(100), 2, KvServiceGrpc.getLockMethod(), request.build(), result -> {
+        call(random.nextInt(100), 2, new StubMethod<>(KvServiceGrpc.getLockMethod()), request.build(), result -> {
             if (result.isPresent() && result.get().hasLock()) {
                 lead(result.get().getLock(), () -> lock(lease, times - 1));
             } else {
@@ -83,7 +84,7 @@ final class KvLocker extends KvClient {
             var txn = TxnRequest.newBuilder()
                     .addConditions(KeyCondition.newBuilder().setHolds(lock))
                     .addOperations(put("/hot/leader", 0));
-            call(random.nextInt(100), 1, KvServiceGrpc.getTxnMethod(), txn.build(), result -> {});
+            call(random.nextInt(100), 1, new StubMethod<>(KvServiceGrpc.getTxnMethod()), txn.build(), result -> {});
             var init = InitTransactionsRequest.newBuilder()
                     .setTransactionalId(TRANSACTIONAL_ID)
                     .setTimeoutMs(10_000)
@@ -91,7 +92,7 @@ final class KvLocker extends KvClient {
             call(
                     random.nextInt(100),
                     1,
-                    TransactionServiceGrpc.getInitTransactionsMethod(),
+                    new StubMethod<>(TransactionServiceGrpc.getInitTransactionsMethod()),
                     init.build(),
                     result -> {});
             within(
@@ -99,7 +100,7 @@ final class KvLocker extends KvClient {
                     () -> call(
                             random.nextInt(100),
                             3,
-                            KvServiceGrpc.getUnlockMethod(),
+                            new StubMethod<>(KvServiceGrpc.getUnlockMethod()),
                             UnlockRequest.newBuilder().setLock(lock).build(),
                             result -> within(300, then)));
         });
@@ -110,7 +111,7 @@ final class KvLocker extends KvClient {
         call(
                 random.nextInt(100),
                 3,
-                KvServiceGrpc.getRevokeLeaseMethod(),
+                new StubMethod<>(KvServiceGrpc.getRevokeLeaseMethod()),
                 RevokeLeaseRequest.newBuilder().setLease(lease).build(),
                 result -> within(300, this::next));
     }

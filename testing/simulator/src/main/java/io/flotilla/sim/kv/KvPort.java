@@ -1,7 +1,7 @@
 package io.flotilla.sim.kv;
 
 import io.flotilla.model.error.FlotillaError;
-import io.grpc.MethodDescriptor;
+import io.flotilla.sim.rpc.StubMethod;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -16,7 +16,7 @@ public interface KvPort {
      */
     <Q, R> Runnable call(
             int broker,
-            MethodDescriptor<Q, R> method,
+            StubMethod<Q, R> method,
             Q request,
             Consumer<R> onResponse,
             Consumer<Optional<FlotillaError>> onClose);

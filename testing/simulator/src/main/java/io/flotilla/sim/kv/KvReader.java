@@ -4,6 +4,7 @@ import io.flotilla.proto.v1.GetRequest;
 import io.flotilla.proto.v1.KvServiceGrpc;
 import io.flotilla.proto.v1.ListRequest;
 import io.flotilla.proto.v1.ListResponse;
+import io.flotilla.sim.rpc.StubMethod;
 
 /** Gets and lists through one broker, even if that is cut off. */
 final class KvReader extends KvClient {
@@ -27,7 +28,7 @@ final class KvReader extends KvClient {
             call(
                     broker,
                     1,
-                    KvServiceGrpc.getGetMethod(),
+                    new StubMethod<>(KvServiceGrpc.getGetMethod()),
                     GetRequest.newBuilder().setKey(key).build(),
                     found -> within(800, this::next));
         }
@@ -37,7 +38,7 @@ final class KvReader extends KvClient {
         call(
                 broker,
                 1,
-                KvServiceGrpc.getListMethod(),
+                new StubMethod<>(KvServiceGrpc.getListMethod()),
                 request.build(),
                 found -> within(
                         400,

@@ -3,6 +3,7 @@ package io.flotilla.sim.kv;
 import io.flotilla.proto.v1.KvServiceGrpc;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.proto.v1.WatchKeysResponse;
+import io.flotilla.sim.rpc.StubMethod;
 
 /** Watches a prefix. It often resumes through another broker, sometimes so late that it needs a new snapshot. */
 final class KvWatcher extends KvClient {
@@ -25,7 +26,7 @@ final class KvWatcher extends KvClient {
         WatchKeysResponse.Builder update = WatchKeysResponse.newBuilder();
         Runnable cancel = port.call(
                 random.nextInt(100),
-                KvServiceGrpc.getWatchKeysMethod(),
+                new StubMethod<>(KvServiceGrpc.getWatchKeysMethod()),
                 request.build(),
                 response -> {
                     update.mergeFrom(response);

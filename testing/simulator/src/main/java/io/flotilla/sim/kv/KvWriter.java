@@ -6,6 +6,7 @@ import io.flotilla.proto.v1.KeyCondition;
 import io.flotilla.proto.v1.KeyValue;
 import io.flotilla.proto.v1.KvServiceGrpc;
 import io.flotilla.proto.v1.TxnRequest;
+import io.flotilla.sim.rpc.StubMethod;
 
 /**
  * Puts, deletes, counts and compares. Each transaction puts a unique value, by which the checker finds its revision.
@@ -26,7 +27,7 @@ final class KvWriter extends KvClient {
         call(
                 random.nextInt(100),
                 2,
-                KvServiceGrpc.getGetMethod(),
+                new StubMethod<>(KvServiceGrpc.getGetMethod()),
                 GetRequest.newBuilder().setKey(key).build(),
                 found -> {
                     found.ifPresent(response -> knownRevision = response.getRevision());
@@ -59,7 +60,7 @@ final class KvWriter extends KvClient {
         call(
                 random.nextInt(100),
                 1 + random.nextInt(4),
-                KvServiceGrpc.getTxnMethod(),
+                new StubMethod<>(KvServiceGrpc.getTxnMethod()),
                 txn.build(),
                 result -> within(300, this::next));
     }

@@ -19,8 +19,8 @@ import io.flotilla.sim.check.Violation;
 import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.invariant.Predicate;
 import io.flotilla.sim.rpc.StubClient;
+import io.flotilla.sim.rpc.StubMethod;
 import io.flotilla.sim.world.World;
-import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -93,11 +93,11 @@ public final class SimulatedKv implements Predicate {
         @Override
         public <Q, R> Runnable call(
                 int broker,
-                MethodDescriptor<Q, R> method,
+                StubMethod<Q, R> method,
                 Q request,
                 Consumer<R> onResponse,
                 Consumer<Optional<FlotillaError>> onClose) {
-            StubClient.Call<Q> call = client.call(broker, method, name, onResponse, onClose);
+            StubClient.Call<Q> call = client.call(broker, method.descriptor(), name, onResponse, onClose);
             call.send(request);
             call.halfClose();
             return call::cancel;

@@ -14,9 +14,9 @@ import io.flotilla.proto.v1.WatchKeysResponse;
 import io.flotilla.sim.kv.KvCall;
 import io.flotilla.sim.kv.KvClient;
 import io.flotilla.sim.kv.KvPort;
+import io.flotilla.sim.rpc.StubMethod;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /** Runs the simulator's clients of the key-value store on real stubs, with a witness that watches every change. */
-final class KvLoad implements KvPort {
+final class GrpcKvLoad implements KvPort {
     private static final long END_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     /** For the calls in flight. Any that take longer are not recorded. */
@@ -54,7 +54,7 @@ final class KvLoad implements KvPort {
     /** When the last transaction that got a response started. */
     private volatile long writtenNanos = Long.MIN_VALUE;
 
-    KvLoad(Load load, GrpcBrokers brokers, int brokerCount, Clock clock, RandomGenerator random) {
+    GrpcKvLoad(Load load, GrpcBrokers brokers, int brokerCount, Clock clock, RandomGenerator random) {
         this.load = load;
         this.brokers = brokers;
         this.clock = clock;
@@ -87,7 +87,7 @@ final class KvLoad implements KvPort {
         recordsClients = false;
         call(
                 random.nextInt(100),
-                KvServiceGrpc.getDescribeStoreMethod(),
+                new StubMethod<>(KvServiceGrpc.getDescribeStoreMethod()),
                 DescribeStoreRequest.getDefaultInstance(),
                 store -> seenRevision = store.getRevision(),
                 error -> error.ifPresent(cause -> after(100, this::readRevision)));
@@ -96,11 +96,11 @@ final class KvLoad implements KvPort {
     @Override
     public <Q, R> Runnable call(
             int broker,
-            MethodDescriptor<Q, R> method,
+            StubMethod<Q, R> method,
             Q request,
             Consumer<R> onResponse,
             Consumer<Optional<FlotillaError>> onClose) {
-        ClientCall<Q, R> call = brokers.channel(broker).newCall(method, CallOptions.DEFAULT);
+        ClientCall<Q, R> call = brokers.channel(broker).newCall(method.descriptor(), CallOptions.DEFAULT);
         ClientCalls.asyncServerStreamingCall(call, request, new StreamObserver<>() {
             @Override
             public void onNext(R response) {
