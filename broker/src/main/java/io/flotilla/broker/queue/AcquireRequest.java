@@ -24,6 +24,10 @@ final class AcquireRequest {
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     final AcquireParams params;
+
+    /** The partition that woke the caller's previous request, if any. */
+    final @Nullable PartitionId wokenBy;
+
     final CompletableFuture<AcquireResult> result;
 
     private final ControlLoop loop;
@@ -34,8 +38,13 @@ final class AcquireRequest {
     private boolean expired;
     private boolean served;
 
-    AcquireRequest(AcquireParams params, ControlLoop loop, CompletableFuture<AcquireResult> result) {
+    AcquireRequest(
+            AcquireParams params,
+            @Nullable PartitionId wokenBy,
+            ControlLoop loop,
+            CompletableFuture<AcquireResult> result) {
         this.params = params;
+        this.wokenBy = wokenBy;
         this.loop = loop;
         this.result = result;
     }
@@ -71,7 +80,7 @@ final class AcquireRequest {
                 FlotillaError slow = FlotillaError.notApplied(
                         ErrorCode.REQUEST_TIMED_OUT, "timed out loading, reading or storing the share partition");
                 waitingAt.forEach(partition -> errors.put(partition.id(), slow));
-                complete(null, false);
+                complete(null, null);
             });
             waitingAt.forEach(partition -> partition.onExpired(this));
             completeIfSettled();
@@ -96,7 +105,7 @@ final class AcquireRequest {
 
     private void completeIfSettled() {
         if (waitingAt.isEmpty() && !served) {
-            complete(null, false);
+            complete(null, null);
         }
     }
 
@@ -116,7 +125,7 @@ final class AcquireRequest {
     }
 
     /** False if the caller has stopped waiting. */
-    boolean complete(AcquireResult.@Nullable Locked locked, boolean found) {
-        return result.complete(new AcquireResult(locked, found, Collections.unmodifiableMap(new TreeMap<>(errors))));
+    boolean complete(AcquireResult.@Nullable Locked locked, @Nullable PartitionId waker) {
+        return result.complete(new AcquireResult(locked, waker, Collections.unmodifiableMap(new TreeMap<>(errors))));
     }
 }

@@ -19,6 +19,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -72,8 +73,13 @@ final class SharePartitionLeader {
     private @Nullable Running running;
     private boolean loading;
     private boolean scanning;
-    private int woken;
-    private long wokenUntilNanos;
+
+    /**
+     * The deadlines of the woken requests that have not come back, oldest first. As many records are withheld from all
+     * other requests.
+     */
+    private final Deque<Long> woken = new ArrayDeque<>();
+
     private long lastUsedNanos;
     private long lastLogNanos;
     private long chargedBytes;
@@ -119,8 +125,15 @@ final class SharePartitionLeader {
                             WAITING_MAX + " requests are waiting for " + context + "; retry later"));
             return;
         }
-        woken = Math.max(0, woken - Math.min(1, request.params.recordsMax()));
-        waiting.add(request);
+        boolean returning = id().equals(request.wokenBy);
+        if (returning) {
+            woken.pollLast(); // which one has come back is unknown, and a lost one must not be extended
+        }
+        if (returning && request.params.recordsMax() == 0) {
+            request.onEmpty(this);
+        } else {
+            waiting.add(request);
+        }
         advance();
     }
 
@@ -227,7 +240,9 @@ final class SharePartitionLeader {
         state.advanceLogStart(reader.log().view().logStart());
         boolean wanted = !waiting.isEmpty();
         boolean stalled = loaded.writer().isStalled(now.nanos());
-        woken = now.nanos() < wokenUntilNanos ? woken : 0;
+        while (!woken.isEmpty() && woken.element() <= now.nanos()) {
+            woken.remove();
+        }
         if (wanted && !stalled) {
             serve(loaded, reader, now);
         }
@@ -253,27 +268,41 @@ final class SharePartitionLeader {
             long waitNanos = TimeUnit.MILLISECONDS.toNanos(
                     state.nextDeadlineMs() - (uncommitted.isEmpty() ? now : uncommitted.element()).wallMs());
             schedule(
-                    now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, woken > 0 ? WOKEN_NANOS : TICK_NANOS)));
+                    now,
+                    Math.min(
+                            writeNanos,
+                            now.nanos()
+                                    + Math.min(
+                                            waitNanos, woken.isEmpty() ? TICK_NANOS : woken.element() - now.nanos())));
         }
     }
 
-    /** Gives each request an equal share, so that a few large ones cannot take all records or locks. */
+    /**
+     * Serves woken requests first, and then the oldest. Each gets an equal share, so that a few large ones cannot take
+     * all records or locks.
+     */
     private void serve(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
-        for (AcquireRequest request :
-                state.acquirable(reader.readableEnd()) == 0 ? List.<AcquireRequest>of() : List.copyOf(waiting)) {
+        if (state.acquirable(reader.readableEnd()) == 0) {
+            return;
+        }
+        List<AcquireRequest> requests = new ArrayList<>(waiting);
+        requests.sort(Comparator.comparing(request -> !id().equals(request.wokenBy)));
+        for (AcquireRequest request : requests) {
             int available = state.acquirable(reader.readableEnd());
-            if (request.params.recordsMax() > 0 && available > 0) {
-                int share = Math.min(request.params.recordsMax(), Math.max(1, available / (waiting.size() + woken)));
+            if (available <= (id().equals(request.wokenBy) ? 0 : woken.size())) {
+                return;
+            } else if (request.params.recordsMax() > 0) {
+                int share =
+                        Math.min(request.params.recordsMax(), Math.max(1, available / (waiting.size() + woken.size())));
                 Acquisition acquisition = state.acquire(request.params, share, reader.readableEnd(), now);
                 if (!acquisition.records().isEmpty()) {
                     deliver(loaded, request, new AcquireResult.Locked(context.topic, id(), acquisition, reader), now);
                 }
-            } else if (available > woken) {
-                woken++;
-                wokenUntilNanos = now.nanos() + WOKEN_NANOS;
+            } else {
+                woken.add(now.nanos() + WOKEN_NANOS);
                 request.claim();
-                request.complete(null, true);
+                request.complete(null, id());
             }
         }
     }
@@ -282,7 +311,7 @@ final class SharePartitionLeader {
     private void deliver(Running loaded, AcquireRequest request, AcquireResult.Locked locked, EventTime now) {
         request.claim();
         Runnable respond = () -> {
-            if (!request.complete(locked, true)) {
+            if (!request.complete(locked, null)) {
                 locked.acquisition()
                         .records()
                         .forEach(record -> loaded.state()
@@ -304,7 +333,7 @@ final class SharePartitionLeader {
             };
             loaded.writer().afterCommit(onCommitted, error -> {
                 request.onFailure(id(), error);
-                request.complete(null, false);
+                request.complete(null, null);
             });
         } else {
             respond.run();

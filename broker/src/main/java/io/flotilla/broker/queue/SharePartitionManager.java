@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The share partitions that this broker leads, each loaded by its first request. All partitions of a group run on one
@@ -56,12 +57,23 @@ public final class SharePartitionManager {
      */
     public CompletableFuture<AcquireResult> acquire(
             String group, List<PartitionId> partitions, AcquireParams params, int waitMs) {
+        return acquire(group, partitions, params, waitMs, null);
+    }
+
+    /** @param wokenBy from the result of a wait: the request gets the held record, or gives it up if it wants none */
+    public CompletableFuture<AcquireResult> acquire(
+            String group,
+            List<PartitionId> partitions,
+            AcquireParams params,
+            int waitMs,
+            @Nullable PartitionId wokenBy) {
         Shard shard = shardOf(group);
         var result = new CompletableFuture<AcquireResult>();
         shard.loop().execute(() -> {
-            var request = new AcquireRequest(params, shard.loop(), result);
+            var request = new AcquireRequest(params, wokenBy, shard.loop(), result);
             Group known = shard.groups().get(group);
             int first = known == null || params.recordsMax() == 0 ? 0 : known.requests++;
+            first = wokenBy == null ? first : partitions.indexOf(wokenBy);
             for (int i = 0; i < partitions.size() && !request.isServed(); i++) {
                 PartitionId id = partitions.get(Math.floorMod(first + i, partitions.size()));
                 withLeader(shard, group, id, request::waitAt, error -> request.onFailure(id, error));

@@ -91,7 +91,11 @@ final class PendingReceive {
     /** Whether the round is waiting for a leader that is not overdue. */
     private boolean asking;
 
+    /** They outlast the wake-up by one leader, so that this request hears of those by the others. */
     private final List<CompletableFuture<ShareResponse>> waits = new ArrayList<>();
+
+    /** By broker id: the partitions that have woken this request, and are holding a record for it. */
+    private final Map<Integer, SharePartitionId> wokenBy = new TreeMap<>();
 
     /** Tells the current waits from those that ended just before they were cancelled. */
     private int waitGeneration;
@@ -146,7 +150,7 @@ final class PendingReceive {
 
     /** @param ready a leader that has records, and is asked before the topic's other leaders */
     private void startRound(OptionalInt ready) {
-        cancelWaits();
+        stopWaiting();
         checkGroup.run();
         error = null;
         empty.clear();
@@ -188,7 +192,7 @@ final class PendingReceive {
         if (result.isDone() || asking) {
             return;
         }
-        cancelWaits();
+        stopWaiting();
         for (int i = 0; i < untried.size(); i++) {
             if (!overdue.contains(untried.get(i).broker())) {
                 ask(untried.remove(i));
@@ -249,6 +253,10 @@ final class PendingReceive {
                 .setMaxBytes(context.budget().responseAllowance())
                 .setLockMs(request.getLockMs())
                 .setWaitMs(waitMs);
+        SharePartitionId waker = wokenBy.remove(target.broker());
+        if (waker != null && target.partitions().contains(waker)) {
+            acquire.setWokenBy(waker);
+        }
         return router.peers()
                 .call(
                         target.broker(),
@@ -334,6 +342,7 @@ final class PendingReceive {
     }
 
     private void await(long leftNanos) {
+        cancelWaits();
         int generation = waitGeneration;
         empty.forEach((broker, partitions) -> {
             CompletableFuture<ShareResponse> wait =
@@ -344,7 +353,18 @@ final class PendingReceive {
                     startRound(OptionalInt.of(broker));
                 }
             };
-            then(wait, response -> onEnded.run(), failure -> onEnded.run());
+            then(
+                    wait,
+                    response -> {
+                        if (response.getAcquired().hasWokenBy()) {
+                            wokenBy.put(broker, response.getAcquired().getWokenBy());
+                            if (result.isDone() || !waits.contains(wait)) {
+                                declineWakeUps();
+                            }
+                        }
+                        onEnded.run();
+                    },
+                    failure -> onEnded.run());
         });
         ControlLoop loop = context.loop(loopHash);
         if (error == null) {
@@ -355,11 +375,24 @@ final class PendingReceive {
         }
     }
 
-    private void cancelWaits() {
+    /** From now on, the end of a wait starts no round. */
+    private void stopWaiting() {
         waitGeneration++;
         waitTimer.cancel();
+    }
+
+    private void cancelWaits() {
+        stopWaiting();
         waits.forEach(wait -> wait.cancel(false));
         waits.clear();
+        declineWakeUps();
+    }
+
+    /** Lets the leaders wake their next requests at once. */
+    private void declineWakeUps() {
+        new TreeMap<>(wokenBy).forEach((broker, partition) -> {
+            var unused = call(new Target(broker, List.of(partition)), 0, 0);
+        });
     }
 
     private void fail(FlotillaError cause) {

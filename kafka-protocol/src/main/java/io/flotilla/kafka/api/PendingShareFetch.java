@@ -115,7 +115,7 @@ final class PendingShareFetch {
         CompletableFuture<AcquireResult> next =
                 context.shares().acquire(session.group, remaining, params, waitMs, caller);
         acquiring = next;
-        then(next.exceptionally(cancelled -> new AcquireResult(null, false, Map.of())), this::onAcquired);
+        then(next.exceptionally(cancelled -> new AcquireResult(null, null, Map.of())), this::onAcquired);
     }
 
     private void onAcquired(AcquireResult acquired) {

@@ -111,7 +111,7 @@ public record KafkaShareApi(
                     && checkGroup(group, caller)
                             .or(() -> checkTopic(locked.partition().topic(), caller))
                             .isEmpty();
-            boolean completed = result.complete(new AcquireResult(deliver ? locked : null, deliver, errors));
+            boolean completed = result.complete(new AcquireResult(deliver ? locked : null, null, errors));
             if (locked != null && !(deliver && completed)) {
                 undo(group, locked, 0);
             }

@@ -19,7 +19,7 @@ import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReceivedRecord;
-import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -68,13 +68,17 @@ final class RecordDelivery {
                                 request.getMaxRecordBytes()),
                         request.getLockMs(),
                         false),
-                request.getWaitMs());
+                request.getWaitMs(),
+                request.hasWokenBy() ? ShareGroups.partitionId(request.getWokenBy()) : null);
         var unused = response.whenComplete((done, failure) -> acquired.cancel(false));
         var unusedRead = acquired.thenAccept(result -> {
             if (result.locked() != null) {
                 reserveAndRead(result.locked());
             } else {
-                AcquiredRecords.Builder none = AcquiredRecords.newBuilder().setFound(result.found());
+                AcquiredRecords.Builder none = AcquiredRecords.newBuilder();
+                if (result.wokenBy() != null) {
+                    none.setWokenBy(ShareGroups.message(result.wokenBy()));
+                }
                 result.errors().values().stream()
                         .findFirst()
                         .map(Errors::toMessage)
@@ -134,7 +138,7 @@ final class RecordDelivery {
                     end(locked, read.missing(), LockAction.GAP, "");
                     end(locked, read.tooLarge(), LockAction.RELEASE, "too large for its consumer");
                     end(locked, offsets.subList(read.offsets(), offsets.size()), LockAction.UNDO, "");
-                    if (!respond(records(locked, offsets, read))) {
+                    if (!respond(records(locked, read))) {
                         end(
                                 locked,
                                 read.records().stream()
@@ -146,21 +150,25 @@ final class RecordDelivery {
                 });
     }
 
-    private AcquiredRecords.Builder records(AcquireResult.Locked locked, List<Long> offsets, ShareLogReader.Read read) {
+    private AcquiredRecords.Builder records(AcquireResult.Locked locked, ShareLogReader.Read read) {
         Acquisition acquisition = locked.acquisition();
         AcquiredRecords.Builder records =
                 AcquiredRecords.newBuilder().setFound(true).setSinceMs(acquisition.sinceMs());
         int groupHash = Receipt.hash(group);
+        Iterator<Acquisition.Delivery> deliveries = acquisition.records().iterator();
         for (ConsumedRecord.Builder record : read.records()) {
+            Acquisition.Delivery delivery = deliveries.next();
+            while (delivery.offset() != record.getOffset()) { // missing, or too large
+                delivery = deliveries.next();
+            }
             records.addRecords(ReceivedRecord.newBuilder()
                     .setRecord(record.setTopic(locked.topic())
-                            .setPartition(locked.partition().partition()))
+                            .setPartition(locked.partition().partition())
+                            .build())
                     .setReceipt(new Receipt(locked.partition(), record.getOffset(), acquisition.lockId(), groupHash)
                             .encode())
-                    .setDeliveryCount(acquisition
-                            .records()
-                            .get(Collections.binarySearch(offsets, record.getOffset()))
-                            .deliveryCount()));
+                    .setDeliveryCount(delivery.deliveryCount())
+                    .build());
         }
         if (read.records().isEmpty() && !read.tooLarge().isEmpty()) {
             records.setError(Errors.toMessage(FlotillaError.notApplied(

@@ -169,7 +169,6 @@ class QueueTest {
         assertThat(received).extracting(job -> job.getRecord().getPartition()).containsOnly(0, 1, 2);
     }
 
-    /** The turns are not strict: a new request can take a record before the woken one comes back for it. */
     @Test
     void twoHundredWorkersAllGetWorkFromATrickleOnThreePartitions() throws Exception {
         QueueClient queue = queue("turns", 3);
@@ -184,7 +183,7 @@ class QueueTest {
                     }
                 });
             });
-            for (int round = 0; round < 1_000 && !idle.isEmpty(); round++) {
+            for (int round = 0; round < 1_000 / 6 && !idle.isEmpty(); round++) {
                 queue.publish(IntStream.range(0, 6).mapToObj(n -> record("job").setPartition(n % 3)));
                 for (int n = 0; n < 6; n++) {
                     idle.remove(served.take());
