@@ -6,7 +6,7 @@
 #        bench.sh NAME... [OPTION]...
 #        bench.sh machine [--duration S] [--output FILE]
 #        bench.sh report FILE [--plots DIR] [--update PAGE]...
-#        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--base-port PORT]
+#        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--kv-writers N] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
 #        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
@@ -20,7 +20,8 @@
 #   machine           measure raw disk and loopback rates
 #   report            print a file written by --output as a Markdown table; --plots also draws it with gnuplot, and
 #                     --update rewrites the figures of a page
-#   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla)
+#   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla);
+#                     --kv-writers repeats each round while N threads (at most 1000) saturate the key-value store
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
 #   queues            measure and print the queue table, as "table" does (default FILE: bench/target/queues.jsonl).
 #                     PART is flotilla, flotilla-kafka-client, kafka, rabbitmq or heap (default: all). micromamba

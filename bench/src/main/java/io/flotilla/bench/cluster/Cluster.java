@@ -251,6 +251,12 @@ public final class Cluster implements AutoCloseable {
         return drive(client, Security.CLIENT, command, topic, more);
     }
 
+    /** Starts a driver that takes none of the common options. */
+    public Driver launch(String... arguments) throws IOException {
+        return Driver.start(
+                home, List.of("-cp", home.driverClassPath(client)), List.of(arguments), folder.resolve("driver.log"));
+    }
+
     private Driver drive(LoadClients library, String user, String command, String topic, String[] more)
             throws IOException {
         List<String> arguments = new ArrayList<>(List.of(

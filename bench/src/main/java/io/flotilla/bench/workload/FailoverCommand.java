@@ -37,6 +37,12 @@ public final class FailoverCommand implements Callable<Integer> {
             description = "flotilla or kafka, whose goals are the same here (default ${DEFAULT-VALUE})")
     private String system = "flotilla";
 
+    @Option(
+            names = "--kv-writers",
+            paramLabel = "N",
+            description = "repeat each round while N threads write to the key-value store as fast as they can")
+    private int kvWriters;
+
     @Mixin
     private ClusterOptions clusterOptions = new ClusterOptions();
 
@@ -52,8 +58,12 @@ public final class FailoverCommand implements Callable<Integer> {
                 ? List.of(Incident.values())
                 : names.stream().map(this::incident).toList();
         LoadClients of = system();
+        LoadOptions.requireRange(spec.commandLine(), "--kv-writers", kvWriters, 0, of == LoadClients.KAFKA ? 0 : 1_000);
         try (Cluster cluster = clusterOptions.cluster(of, IncidentRunner.NODES);
                 IncidentRunner runner = new IncidentRunner(cluster)) {
+            if (kvWriters > 0) {
+                runner.startKvWriters(kvWriters);
+            }
             for (Incident incident : chosen) {
                 measure(runner, incident, of);
             }
@@ -84,12 +94,22 @@ public final class FailoverCommand implements Callable<Integer> {
 
     private void measure(IncidentRunner runner, Incident incident, LoadClients of) throws IOException {
         Series gaps = new Series();
+        Series loadedGaps = new Series();
         long failed = 0;
         for (int round = 1; round <= rounds; round++) {
             SteadyLoad.Gaps outcome = runner.run(incident);
             gaps.add(new Workload.Figure(outcome.longestMs(), 0));
             failed += outcome.failedRecords();
             print("  %s %d: %.0f ms, %d failed", incident.label(), round, outcome.longestMs(), outcome.failedRecords());
+            if (kvWriters > 0) {
+                runner.startKvLoad();
+                SteadyLoad.Gaps loaded = runner.run(incident);
+                loadedGaps.add(new Workload.Figure(loaded.longestMs(), 0));
+                failed += loaded.failedRecords();
+                print(
+                        "  %s %d: %.0f ms, %d failed, with %d key-value writes",
+                        incident.label(), round, loaded.longestMs(), loaded.failedRecords(), runner.awaitKvLoad());
+            }
         }
         boolean within = gaps.median() <= incident.goalMedianMs && gaps.max() <= incident.goalMaxMs && failed == 0;
         print(
@@ -104,6 +124,11 @@ public final class FailoverCommand implements Callable<Integer> {
                 incident.goalMaxMs,
                 failed,
                 within ? "within" : "beyond");
+        if (kvWriters > 0) {
+            print(
+                    "incident %s kv_writers=%d median=%.0f max=%.0f",
+                    incident.label(), kvWriters, loadedGaps.median(), loadedGaps.max());
+        }
     }
 
     private void print(String format, Object... values) {

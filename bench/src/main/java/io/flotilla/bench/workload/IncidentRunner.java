@@ -6,10 +6,12 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** A three-node cluster under steady load, into which incidents are injected. Used by one thread. */
 final class IncidentRunner implements AutoCloseable {
@@ -24,10 +26,16 @@ final class IncidentRunner implements AutoCloseable {
 
     private static final int WARM_UP_ACKS = 500;
 
+    private static final int KV_WARM_UP_SECONDS = 40;
+
+    /** Covers the warm-up of an incident, and the time for which it is watched. */
+    private static final int KV_LOAD_SECONDS = 10;
+
     private final Clock clock = new SystemClock();
     private final Cluster cluster;
     private final Driver admin;
     private final SteadyLoad load;
+    private @Nullable Driver kv;
 
     IncidentRunner(Cluster cluster) throws IOException {
         this.cluster = cluster;
@@ -37,6 +45,24 @@ final class IncidentRunner implements AutoCloseable {
         admin.request("create");
         this.load = new SteadyLoad(cluster.drive("steady-load", Topics.NAME));
         awaitFullIsr();
+    }
+
+    /** Starts a driver of key-value writes, and warms it up. */
+    void startKvWriters(int writers) throws IOException {
+        kv = cluster.launch("kv", "--service=flotilla", "--endpoints=" + cluster.bootstrap(), "--writers=" + writers);
+        kv.await("ready");
+        kv.writeLine("put " + KV_WARM_UP_SECONDS);
+        awaitKvLoad();
+    }
+
+    /** Saturates the key-value store for the next incident. */
+    void startKvLoad() throws IOException {
+        Objects.requireNonNull(kv).writeLine("put " + KV_LOAD_SECONDS);
+    }
+
+    /** Returns the number of confirmed writes. */
+    long awaitKvLoad() throws IOException {
+        return Long.parseLong(Objects.requireNonNull(kv).await("put"));
     }
 
     /** Injects the incident once, then waits until all replicas are in sync again. */
@@ -120,6 +146,9 @@ final class IncidentRunner implements AutoCloseable {
 
     @Override
     public void close() {
+        if (kv != null) {
+            kv.close();
+        }
         load.close();
         admin.close();
     }
