@@ -12,6 +12,7 @@ import java.util.concurrent.CompletionException;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
@@ -144,7 +145,7 @@ final class Membership {
 
     /** Whether this node is a voter in the latest configuration, committed or not. */
     boolean includesSelf() {
-        return includes(Peers.nodeId(division.getId()).orElseThrow());
+        return includes(division.getId());
     }
 
     boolean hasOthers() {
@@ -152,7 +153,16 @@ final class Membership {
     }
 
     boolean includes(int nodeId) {
-        return current().stream().anyMatch(peer -> peer.getId().equals(Peers.id(nodeId)));
+        return includes(Peers.id(nodeId));
+    }
+
+    private boolean includes(RaftPeerId id) {
+        for (RaftPeer peer : division.getRaftConf().getCurrentPeers()) { // no stream: called every few milliseconds
+            if (peer.getId().equals(id)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The INTERNAL listener of a voter that joined the running quorum; empty for an initial voter. */
