@@ -84,9 +84,7 @@ public final class KvRouter implements MetadataListener {
     }
 
     private CompletableFuture<KvResponse> send(KvRequest.Builder request) {
-        PartitionState partition = locator.locatePartition(0)
-                .map(CoordinatorLocator.Location::state)
-                .filter(PartitionState::hasLeader)
+        PartitionState partition = ledPartition()
                 .orElseThrow(() -> unavailable("the key-value store has no leader at the moment")
                         .exception());
         CompletableFuture<KvResponse> call = peers.call(partition.leader(), request, request.getWaitMs() + TIMEOUT_MS);
@@ -147,11 +145,15 @@ public final class KvRouter implements MetadataListener {
 
     /** The client endpoint of the store's leader; empty if it has none. */
     public String leaderEndpoint() {
-        return locator.locatePartition(0)
-                .map(CoordinatorLocator.Location::state)
-                .filter(PartitionState::hasLeader)
+        return ledPartition()
                 .map(state -> locator.clientEndpoint(state.leader()))
                 .orElse("");
+    }
+
+    private Optional<PartitionState> ledPartition() {
+        return locator.locatePartition(0)
+                .map(CoordinatorLocator.Location::state)
+                .filter(PartitionState::hasLeader);
     }
 
     private static FlotillaError unavailable(String message) {
