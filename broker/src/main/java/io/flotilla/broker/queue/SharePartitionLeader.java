@@ -267,13 +267,8 @@ final class SharePartitionLeader {
         } else {
             long waitNanos = TimeUnit.MILLISECONDS.toNanos(
                     state.nextDeadlineMs() - (uncommitted.isEmpty() ? now : uncommitted.element()).wallMs());
-            schedule(
-                    now,
-                    Math.min(
-                            writeNanos,
-                            now.nanos()
-                                    + Math.min(
-                                            waitNanos, woken.isEmpty() ? TICK_NANOS : woken.element() - now.nanos())));
+            long tickNanos = woken.isEmpty() ? TICK_NANOS : woken.element() - now.nanos();
+            schedule(now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, tickNanos)));
         }
     }
 

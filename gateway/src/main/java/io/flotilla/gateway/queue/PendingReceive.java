@@ -358,7 +358,7 @@ final class PendingReceive {
                     response -> {
                         if (response.getAcquired().hasWokenBy()) {
                             wokenBy.put(broker, response.getAcquired().getWokenBy());
-                            if (result.isDone() || !waits.contains(wait)) {
+                            if (result.isDone()) {
                                 declineWakeUps();
                             }
                         }
