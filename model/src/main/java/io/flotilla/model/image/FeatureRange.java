@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 12);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 13);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
@@ -66,6 +66,9 @@ public record FeatureRange(int min, int max) {
      * From this level on: __flotilla_kv is an internal topic, ACLs can name keys, and transactional ids hold tokens.
      */
     public static final int KV = 12;
+
+    /** From this level on: brokers can be unregistered, and the controller can move replicas by itself. */
+    public static final int BROKER_REMOVAL = 13;
 
     public FeatureRange {
         if (min < 1 || max < min) {

@@ -45,10 +45,10 @@ class UpdateFeaturesTest {
 
     @Test
     void levelThatABrokerDoesNotSupportIsRejected() {
-        UpdateFeaturesResponse refused = update(13);
+        UpdateFeaturesResponse refused = update(14);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 12, not 13");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 13, not 14");
     }
 
     private UpdateFeaturesResponse update(int level) {
