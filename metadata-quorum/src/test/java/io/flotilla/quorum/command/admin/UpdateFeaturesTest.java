@@ -23,7 +23,7 @@ class UpdateFeaturesTest {
     void loweringTheFeatureLevelIsRejected() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(12);
+        assertThat(cluster.image().featureLevel()).isEqualTo(13);
     }
 
     @Test
@@ -40,7 +40,7 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(12)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(13)));
     }
 
     @Test
