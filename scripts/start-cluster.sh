@@ -1,20 +1,23 @@
 #!/usr/bin/env bash
 # Starts a Flotilla cluster: three combined nodes (broker and controller) on this host by default, or on several hosts over
-# ssh. Rerunning it starts only the nodes that are down. A new cluster is verified by producing a record to a temporary
-# topic. Reported times are measured from the start of this script.
+# ssh. A new cluster is verified by producing a record to a temporary topic. Rerunning it starts the nodes that are down, each
+# from its own server.properties. With a higher count or further hosts it also adds nodes; the others keep running.
+# Reported times are measured from the start of this script.
 #
 # Usage: start-cluster.sh [--nodes N | --controllers N --brokers N] [--base-port PORT] [--timeout SECONDS] [--dry-run]
-#                         [--dir DIR] [--secure] [--systemd] [--clean]
+#                         [--combined] [--dir DIR] [--secure] [--systemd] [--clean]
 #        start-cluster.sh --hosts HOST,HOST,... [the options above but --clean] [--install-java]
 #                         [--user USER] [--identity FILE] [--ssh-option OPTION]...
 #
-#   --nodes N            number of combined nodes, 1 to 5 (default 3, or one per host)
+#   --nodes N            number of nodes (default 3, or one per host). A new cluster has 1 to 5 combined nodes; nodes that
+#                        are added later, up to 99 in all, are only brokers
+#   --combined           make the added nodes controllers too; the script prints the commands that add them to the quorum
 #   --controllers N      number of dedicated controllers, with ids 1 to N (1 to 5; typically 3 or 5)
 #   --brokers N          number of dedicated brokers, numbered after the controllers
 #   --base-port PORT     client port of each host's first node (default 9092), plus 10 for each further node; the
 #                        internal, Raft and HTTP ports follow it
 #   --timeout SECONDS    how long to wait for the cluster to be ready (default 60)
-#   --dry-run            print the commands and files without running or writing them
+#   --dry-run            print the commands and files for a new cluster, without running or writing them
 #   --dir DIR            directory for configuration, data and logs (default run/cluster); with --hosts, a directory on
 #                        each host (default flotilla in the user's home), where the package is also installed
 #   --secure             create the cluster with TLS, authentication and ACLs (docs/operate/security.md); needs openssl. The CA and
@@ -43,7 +46,7 @@ started=$(now_ms)
 # shellcheck source=scripts/lib/deploy.sh
 . "$FLOTILLA_SCRIPTS/lib/deploy.sh"
 
-nodes='' controllers='' brokers='' base_port='' clean=false timeout=60 install_java=false systemd=false
+nodes='' controllers='' brokers='' base_port='' clean=false timeout=60 install_java=false systemd=false combined=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --nodes) nodes=${2:?--nodes needs a number}; shift 2 ;;
@@ -51,6 +54,7 @@ while [ $# -gt 0 ]; do
     --brokers) brokers=${2:?--brokers needs a number}; shift 2 ;;
     --base-port) base_port=${2:?--base-port needs a port}; shift 2 ;;
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
+    --combined) combined=true; shift ;;
     --secure) secure=true; shift ;;
     --systemd) systemd=true; shift ;;
     --clean) clean=true; shift ;;
@@ -60,7 +64,8 @@ while [ $# -gt 0 ]; do
     *) cluster_option "$1" "${2:-}"; shift 2 ;;
   esac
 done
-[[ ${nodes:-3} =~ ^[1-5]$ ]] || die "--nodes $nodes: must be 1 to 5; more brokers: --controllers 3 --brokers $nodes"
+[[ ${nodes:-3} =~ ^[1-9][0-9]?$ ]] || die "--nodes $nodes: must be 1 to 5 for a new cluster, and at most 99 later"
+if $combined && [ -n "$controllers" ]; then die "--combined adds combined nodes; omit it with --controllers and --brokers"; fi
 [ -z "$controllers$brokers" ] || [ -z "$nodes" ] || die "--nodes starts combined nodes; omit it with --controllers and --brokers"
 [ "${controllers:+given}" = "${brokers:+given}" ] || die "--controllers and --brokers must be used together"
 [[ ${controllers:-3} =~ ^[1-5]$ ]] || die "--controllers $controllers: must be 1 to 5; 3 or 5 is typical"
@@ -75,16 +80,13 @@ open_hosts
 if $remote && $clean; then
   die "--clean works on this host only; on the others, stop the cluster and delete the node directories manually"
 fi
-if $remote && [ -z "$nodes$controllers" ] && [ ${#hosts[@]} -gt 5 ]; then
-  die "--hosts names ${#hosts[@]} hosts, and at most 5 nodes can be controllers; add: --controllers 3 --brokers ${#hosts[@]}"
-fi
 
 if $dry_run && $remote; then
   say "HOST$ node.sh ARGUMENTS stands for: ssh ${ssh_options[*]} HOST bash -s -- ARGUMENTS, which reads scripts/lib.sh"
   say "and scripts/lib/node.sh. No host was contacted; a real run skips the steps that are already done."
 fi
 inspect_hosts
-if $clean && { [ ${#node_at[@]} -gt 0 ] || [ -f "$cluster_dir/secrets/ca.pem" ]; }; then
+if $clean && { [ $((${#node_at[@]} + ${#forgotten[@]})) -gt 0 ] || [ -f "$cluster_dir/secrets/ca.pem" ]; }; then
   for id in $(found_ids); do
     [ "${node_state[$id]}" = down ] || die "node $id of $cluster_dir is running; stop it first: $bin_dir/stop-cluster.sh$(again)"
   done
@@ -94,6 +96,7 @@ if $clean && { [ ${#node_at[@]} -gt 0 ] || [ -f "$cluster_dir/secrets/ca.pem" ];
       rm -rf --one-file-system -- "${node_home[$id]:?}"
     fi
   done
+  for id in "${!forgotten[@]}"; do rm -rf --one-file-system -- "$cluster_dir/forgotten-node-$id"; done
   if [ -f "$cluster_dir/secrets/ca.pem" ]; then
     if $dry_run; then say "rm -rf $cluster_dir/secrets"; else rm -rf --one-file-system -- "$cluster_dir/secrets"; fi
   fi
@@ -104,18 +107,21 @@ fi
 open_secrets
 require_secrets
 if [ ${#node_at[@]} -gt 0 ]; then
-  take_over_shape
+  plan_existing_cluster
 elif [ ${#unreachable[@]} -gt 0 ]; then
   die "nothing was started: the first time, every host must be reachable"
-elif [ -z "$nodes$controllers" ]; then
-  nodes=$(if $remote; then echo ${#hosts[@]}; else echo 3; fi)
+elif [ ${#forgotten[@]} -gt 0 ]; then
+  die "$cluster_dir has only forgotten nodes; list all hosts of the cluster, or for a new one choose another --dir"
+else
+  plan_new_cluster
 fi
-plan_nodes "${nodes:-0}" "${controllers:-0}" "${brokers:-0}" "${base_port:-9092}"
-match_plan
-# Without --secure the HTTP API has no authentication, so only a new cluster on loopback gets it. An older build in
-# FLOTILLA_LIB, which has no gateway, would reject the key.
+if [ ${#added[@]} -gt 0 ] && $has_units; then systemd=true; fi
+# Without --secure the HTTP API has no authentication, so only a new cluster on loopback gets it, and the brokers that are
+# added to one that has it. An older build in FLOTILLA_LIB, which has no gateway, would reject the key.
 enable_http_api=false gateway_jar=("$FLOTILLA_LIB"/flotilla-gateway-*.jar)
-if ! $secure && ! $remote && [ ${#node_at[@]} = 0 ] && [ -f "${gateway_jar[0]}" ]; then enable_http_api=true; fi
+if ! $secure && ! $remote && [ -f "${gateway_jar[0]}" ]; then
+  if [ ${#node_at[@]} = 0 ] || { [ ${#added[@]} -gt 0 ] && [ -n "$console" ]; }; then enable_http_api=true; fi
+fi
 if $dry_run; then cluster_id='(generated on first start)'; fi
 cluster_id=${cluster_id:-$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')}
 
@@ -126,7 +132,8 @@ for host in "${reachable[@]}"; do
   for id in $(planned_on "$host"); do
     [ "${node_state[$id]:-down}" = running ] || down+=("$id")
     if has_role "$id" broker; then
-      endpoints+=${endpoints:+,}$(endpoint_of "$id" client)
+      endpoint=${node_client[$id]:-$(endpoint_of "$id" client)}
+      [ "$endpoint" = - ] || endpoints+=${endpoints:+,}$endpoint
       serving=$((serving + 1))
     fi
   done
@@ -141,6 +148,21 @@ check() {
   done
   if $systemd; then on_host "$1" check_systemd || sound=false; fi
   $sound
+}
+
+# require_unused_ids: exits if an added node would take the id of a broker on a host that is not listed.
+require_unused_ids() {
+  local id endpoint running=''
+  for id in $(found_ids); do
+    if [ "${node_state[$id]}" = running ] && [ "${node_client[$id]}" != - ]; then running+=${running:+,}${node_client[$id]}; fi
+  done
+  [ -n "$running" ] || return 0
+  registered_brokers "$running" >"$work/registered" || die "nothing was started: cannot list the cluster's brokers"
+  while read -r id endpoint; do
+    if [[ " ${added[*]} " == *" $id "* ]] && [ "$endpoint" != "$(endpoint_of "$id" client)" ]; then
+      die "nothing was started: broker $id is registered at $endpoint; list its host, or run: flotilla brokers --decommission $id"
+    fi
+  done <"$work/registered"
 }
 
 java() {
@@ -166,6 +188,7 @@ start() {
 
 write() {
   local id
+  if [ ${#forgotten[@]} -gt 0 ] && [ -z "${forgotten_at[$1]:-}" ]; then on_host "$1" forget "${!forgotten[@]}" || return; fi
   for id in $(down_on "$1"); do
     if $secure && [ -z "${node_at[$id]:-}" ]; then send_keys "$1" "$id" || return; fi
     on_host "$1" write "$id" "$(planned_properties "$id" "$cluster_id"; if $secure; then security_properties "$id"; fi)" || return
@@ -217,6 +240,7 @@ wait_ready() {
 }
 
 each_host check "${reachable[@]}" || die "nothing was started"
+if [ ${#added[@]} -gt 0 ]; then require_unused_ids; fi
 launcher=$FLOTILLA_SCRIPTS/flotilla
 if $remote; then
   name_package
@@ -246,9 +270,9 @@ wait_ready
 if $dry_run; then exit 0; fi
 
 if [ ${#down[@]} = 0 ]; then
-  say "all nodes of $(shape_text "${nodes:-0}" "${controllers:-0}" "${brokers:-0}") $(if [ ${#unreachable[@]} -gt 0 ]; then echo "on reachable hosts "; fi)are already running"
+  say "all nodes of $(shape_text) $(if [ ${#unreachable[@]} -gt 0 ]; then echo "on reachable hosts "; fi)are already running"
 else
-  say "cluster of $(shape_text "${nodes:-0}" "${controllers:-0}" "${brokers:-0}") ready after $(seconds_since "$started") s"
+  say "cluster of $(shape_text) ready after $(seconds_since "$started") s"
 fi
 say "  endpoints  $endpoints"
 http=${node_http_at[${plan_ids[0]}]:-$(endpoint_of "${plan_ids[0]}" http)}
@@ -270,6 +294,18 @@ if [ ${#unreachable[@]} -gt 0 ]; then
 fi
 if [ ${#left_out[@]} -gt 0 ]; then die "skipped (see above): node ${!left_out[*]}"; fi
 connection="--bootstrap-server ${endpoints%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"})" curl=curl
+if [ ${#added[@]} -gt 0 ]; then
+  say "added node ${added[*]}. Next:"
+  rebalance=false
+  for id in "${added[@]}"; do
+    if has_role "$id" broker; then rebalance=true; fi
+    if joins_quorum "$id"; then
+      say "  $bin_dir/flotilla metadata-quorum add-controller $connection --controller-id $id --endpoint $(endpoint_of "$id" internal)"
+    fi
+  done
+  if $rebalance; then say "  $bin_dir/flotilla brokers $connection --rebalance"; fi
+  exit 0
+fi
 if $secure; then curl+=$(shell_words --cacert "$secrets/ca.pem" --cert "$secrets/admin.pem"); fi
 say "Try next:"
 say "  $bin_dir/flotilla topics $connection --create --topic greetings --partitions 3"

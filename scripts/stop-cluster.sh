@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Stops a cluster's brokers, then its controllers. Each node transfers leadership before it exits.
 #
-# Usage: stop-cluster.sh [--dir DIR] [--node N] [--timeout SECONDS] [--kill] [--disable] [--dry-run]
+# Usage: stop-cluster.sh [--dir DIR] [--node N [--forget]] [--timeout SECONDS] [--kill] [--disable] [--dry-run]
 #                        [--hosts HOST,... [--user USER] [--identity FILE] [--ssh-option OPTION]...]
 #
 #   --dir DIR          cluster directory (default run/cluster; with --hosts, flotilla in the user's home)
 #   --node N           stop only this node. For a rolling restart, stop each node in turn and run start-cluster.sh, which
 #                      waits until all replicas are back in sync
+#   --forget           after flotilla brokers --decommission N, or remove-controller for a dedicated controller: the scripts no
+#                      longer expect the node. Its files move to DIR/forgotten-node-N. List all hosts; its own may be gone
 #   --timeout SECONDS  shutdown time allowed before a node is killed (default 30)
 #   --kill             kill -9 immediately, to simulate a crash
 #   --disable          also remove the units of start-cluster.sh --systemd; otherwise the nodes start again at boot
@@ -17,20 +19,24 @@ set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # shellcheck source=scripts/lib/hosts.sh
 . "$FLOTILLA_SCRIPTS/lib/hosts.sh"
+# shellcheck source=scripts/lib/secrets.sh
+. "$FLOTILLA_SCRIPTS/lib/secrets.sh"
 
-only='' timeout=30 kill=false disable=false
+only='' forget=false timeout=30 kill=false disable=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --node) only=${2:?--node needs a number}; shift 2 ;;
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
     --kill) kill=true; shift ;;
     --disable) disable=true; shift ;;
+    --forget) forget=true disable=true; shift ;;
     --dry-run) dry_run=true; shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) cluster_option "$1" "${2:-}"; shift 2 ;;
   esac
 done
 [[ $timeout =~ ^[0-9]+$ ]] || die "--timeout $timeout: must be a number of seconds"
+if $forget && ! [[ $only =~ ^[1-9][0-9]{0,8}$ ]]; then die "--forget needs --node with the node's id"; fi
 open_hosts
 inspect_hosts
 
@@ -51,13 +57,42 @@ running() {
   done | paste -sd' ' -
 }
 
+# require_removed: exits unless the running cluster confirms that the node is neither a broker nor a voter.
+require_removed() {
+  local endpoints='' id registered voters connection
+  for id in $(found_ids); do
+    if [ "$id" != "$only" ] && [ "${node_state[$id]}" = running ] && [ "${node_client[$id]}" != - ]; then
+      endpoints+=${endpoints:+,}${node_client[$id]}
+    fi
+  done
+  [ -n "$endpoints" ] || die "nothing was changed: --forget needs another running broker; start the cluster, and list all its hosts"
+  open_secrets
+  require_secrets
+  registered=$(registered_brokers "$endpoints") || die "nothing was changed"
+  voters=$(current_voters "$endpoints") || die "nothing was changed"
+  connection="--bootstrap-server ${endpoints%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"})"
+  if grep -q "^$only " <<<"$registered"; then
+    die "nothing was changed: broker $only is still registered; first run: $bin_dir/flotilla brokers $connection --decommission $only"
+  elif [[ $voters == *" $only "* ]]; then
+    die "nothing was changed: node $only is still a voter; first run:" \
+      "$bin_dir/flotilla metadata-quorum remove-controller $connection --controller-id $only"
+  fi
+}
+
+# Every host of the cluster records it, because the node's own host may leave the list.
+forget_node() { if [ -n "$(found_on "$1")" ]; then on_host "$1" forget "$only"; fi; }
+
 if $dry_run; then
-  for host in "${hosts[@]}"; do on_host "$host" stop "$kill" "$timeout" "${only:-(every node that runs there)}"; done
+  for host in "${hosts[@]}"; do
+    on_host "$host" stop "$kill" "$timeout" "${only:-(every node that runs there)}"
+    if $forget; then on_host "$host" forget "$only"; fi
+  done
   exit 0
 fi
-if [ -n "$only" ] && [ -z "${node_at[$only]:-}" ]; then
+if [ -n "$only" ] && [ -z "${node_at[$only]:-}" ] && ! $forget; then
   die "there is no node $only in $cluster_dir$(if $remote; then echo " on ${reachable[*]}"; fi)"
 fi
+if $forget; then require_removed; fi
 
 started=$(now_ms) stopped=0 held=true
 # Brokers stop first, because a controlled shutdown needs a controller.
@@ -79,7 +114,13 @@ stop_units() {
   done
 }
 each_host stop_units ${reachable[@]+"${reachable[@]}"} || held=false
-if [ "$stopped" = 0 ]; then
+if $forget; then
+  if ! $held || ! each_host forget_node "${reachable[@]}"; then die "node $only was not forgotten; fix the errors above and run this again"; fi
+  say "forgot node $only$(if [ -n "${node_at[$only]:-}" ]; then
+    echo "; its files are in $(at "${node_at[$only]}")${dir_at[${node_at[$only]}]}/forgotten-node-$only/node-$only, which you may delete"
+  fi)"
+  exit 0
+elif [ "$stopped" = 0 ]; then
   say "no node of $cluster_dir is running"
 else
   say "stopped $stopped of ${#node_at[@]} nodes in $(seconds_since "$started") s"

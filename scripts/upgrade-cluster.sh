@@ -45,8 +45,6 @@ require_secrets
 endpoints=$(found_endpoints)
 [ -n "$endpoints" ] || die "these hosts run no broker; list all hosts of the cluster"
 
-tool() { "$FLOTILLA_SCRIPTS/flotilla" "$@" ${command_config[@]+"${command_config[@]}"}; }
-
 controller_ready() {
   local trust=()
   if $secure; then trust=(--cacert "$secrets/ca.pem"); fi
@@ -122,8 +120,7 @@ if [ ${#pending[@]} = 0 ]; then
   exit 0
 fi
 
-voters=$(tool metadata-quorum describe --status --bootstrap-server "$endpoints" | sed -n 's/^CurrentVoters://p' | tr -c 0-9 ' ') ||
-  die "nothing was changed"
+voters=$(current_voters "$endpoints") || die "nothing was changed"
 for id in $voters; do
   [ -n "${node_at[$id]:-}" ] || die "nothing was changed: controller $id is on none of these hosts; list all hosts of the cluster"
 done

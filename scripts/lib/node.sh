@@ -20,8 +20,11 @@ node_command() {
 #   node ID STATE PID CLUSTER ROLES CLIENT INTERNAL HTTP USED VOTERS DIR    STATE is running or down, USED is yes or no
 #   secure HOST                                          after a node that uses TLS; HOST is its first controller's
 #   console HTTP                                         after a broker with the HTTP API
+#   bootstrap SERVERS                                    after a node; its controller.quorum.bootstrap.servers
+#   unit                                                 after a node that has a systemd unit
+#   forgotten ID
 host_inspect() {
-  local id state pid used java package
+  local id state pid used java package folder
   java=$(java_major)
   printf 'host %s %s\n' "${java:--}" "$FLOTILLA_CLUSTER"
   for package in "$FLOTILLA_CLUSTER"/flotilla-*/; do
@@ -42,6 +45,22 @@ host_inspect() {
     if [ "$(node_property "$id" http.api.enable)" = true ] && [[ $(roles_of "$id") == broker* ]]; then
       printf 'console %s\n' "$(node_http "$id")"
     fi
+    printf 'bootstrap %s\n' "$(node_property "$id" controller.quorum.bootstrap.servers | tr -d ' ')"
+    if has_unit "$id"; then printf 'unit\n'; fi
+  done
+  for folder in "$FLOTILLA_CLUSTER"/forgotten-node-*; do
+    if [[ $folder =~ -node-([0-9]+)$ ]]; then printf 'forgotten %s\n' "${BASH_REMATCH[1]}"; fi
+  done
+}
+
+# host_forget ID...: records that these stopped nodes have left the cluster. The record is a directory, which takes the
+# node's files if they are on this host.
+host_forget() {
+  local id record
+  for id in "$@"; do
+    record=$FLOTILLA_CLUSTER/forgotten-node-$id
+    mkdir -p "$record" || return
+    if [ -d "$(node_dir "$id")" ]; then mv --backup=numbered "$(node_dir "$id")" "$record" || return; fi
   done
 }
 
@@ -54,10 +73,12 @@ roles_of() {
 
 or_dash() { printf '%s' "${1:--}"; }
 
-# host_check ID PROPERTIES: reports why the node cannot start with these properties; changes nothing.
+# host_check ID PROPERTIES: reports why the node cannot start from its file, or if it has none, with these properties.
 host_check() {
-  local id=$1 properties=$2 problems
-  problems=$(writable_folder; changed_properties "$id" "$properties"; taken_ports "$id" "$properties")
+  local id=$1 properties=$2 file problems
+  file=$(node_dir "$id")/server.properties
+  if [ -f "$file" ]; then properties=$(read_properties "$file"); fi
+  problems=$(writable_folder; taken_ports "$id" "$properties")
   [ -z "$problems" ] || die "$problems"
 }
 
@@ -66,23 +87,6 @@ writable_folder() {
   while ! [ -e "$folder" ]; do folder=$(dirname "$folder"); done
   [ -d "$folder" ] && [ -w "$folder" ] ||
     printf '%s cannot be written by %s; choose another --dir, or another user\n' "$folder" "$(id -un)"
-}
-
-changed_properties() {
-  local id=$1 line key now file
-  file=$(node_dir "$id")/server.properties
-  [ -f "$file" ] || return 0
-  while IFS= read -r line; do
-    key=${line%%=*}
-    now=$(node_property "$id" "$key")
-    case $key in
-      # A voter that was added later has a RAFT listener instead of controller.quorum.voters.
-      controller.quorum.voters) [ -n "$now" ] || continue ;;
-      *listeners) now=$(tr ',' '\n' <<<"$now" | { grep -v '^ *RAFT://' || true; } | paste -sd, -) ;;
-    esac
-    [ "$now" = "${line#*=}" ] ||
-      printf '%s is\n    %s=%s\n  in %s; this command would set\n    %s\n' "$key" "$key" "$now" "$file" "$line"
-  done <<<"$2"
 }
 
 taken_ports() {

@@ -1,33 +1,151 @@
 # Which nodes a cluster has, where each is, and what its server.properties says. Sourced after hosts.sh.
 # shellcheck shell=bash disable=SC2034,SC2154  # hosts.sh and start-cluster.sh set what this file reads, and read what it sets
 
-# plan_nodes NODES CONTROLLERS BROKERS BASE_PORT: plans combined nodes, or controllers followed by brokers, round-robin
-# over the hosts. The k-th node of a host serves clients on BASE_PORT + 10(k-1), and the internal, Raft and HTTP
-# listeners on the next three ports.
-# Sets by node id: plan_host, plan_roles, plan_port, left_out (match_plan adds to it); and plan_ids, plan_voters,
-# plan_controllers.
-plan_nodes() {
-  local id host count=$1
-  declare -gA plan_host=() plan_roles=() plan_port=() left_out=()
-  declare -A on=()
-  plan_ids=()
-  [ "$count" -gt 0 ] || count=$(($2 + $3))
-  for ((id = 1; id <= count; id++)); do
-    host=${hosts[(id - 1) % ${#hosts[@]}]}
-    plan_ids+=("$id")
-    plan_host[$id]=$host
-    plan_port[$id]=$(($4 + 10 * ${on[$host]:-0}))
-    on[$host]=$((${on[$host]:-0} + 1))
-    if [ "$1" -gt 0 ]; then
-      plan_roles[$id]=broker,controller
-    elif [ "$id" -le "$2" ]; then
-      plan_roles[$id]=controller
-    else
-      plan_roles[$id]=broker
-    fi
+# The plan, by node id. plan_port is the node's client port; its internal, Raft and HTTP ports are the next three.
+declare -A plan_host=() plan_roles=() plan_port=() left_out=()
+# added: the nodes that this run adds to an existing cluster. plan_voters and plan_controllers go into the new nodes' files.
+plan_ids=() added=() plan_voters='' plan_controllers=''
+
+# plan_node ID HOST ROLES PORT
+plan_node() {
+  plan_host[$1]=$2 plan_roles[$1]=$3 plan_port[$1]=$4
+  mapfile -t plan_ids < <(for_each_line "${!plan_host[@]}" | sort -n)
+}
+
+# place_node ROLES [HOST]: plans a node with the lowest unused id, by default on the first host with the fewest nodes. It gets
+# the host's first free port among base_port, base_port + 10 and so on. The id of a forgotten node is never used again,
+# nor is a port at which the nodes still look for a controller.
+place_node() {
+  local id host=${2:-} other port=$base_port taken=,$plan_controllers,
+  declare -A load=()
+  for id in "${plan_ids[@]}"; do load[${plan_host[$id]}]=$((${load[${plan_host[$id]}]:-0} + 1)); done
+  if [ -z "$host" ]; then
+    host=${hosts[0]}
+    for other in "${hosts[@]}"; do if [ "${load[$other]:-0}" -lt "${load[$host]:-0}" ]; then host=$other; fi; done
+  fi
+  for id in "${plan_ids[@]}"; do
+    if [ "${plan_host[$id]}" = "$host" ]; then taken+=$(endpoint_of "$id" internal),; fi
   done
+  while [[ $taken == *",$(address_of "$host"):$((port + 1)),"* ]]; do port=$((port + 10)); done
+  for ((id = 1; ; id++)); do [ -n "${plan_host[$id]:-}${forgotten[$id]:-}" ] || break; done
+  plan_node "$id" "$host" "$1" "$port"
+  if [ ${#node_at[@]} -gt 0 ]; then added+=("$id"); fi
+}
+
+# place_nodes COUNT ROLES
+place_nodes() {
+  local i
+  for ((i = 0; i < $1; i++)); do place_node "$2"; done
+}
+
+# plan_new_cluster: combined nodes, or controllers followed by brokers, round-robin over the hosts.
+plan_new_cluster() {
+  base_port=${base_port:-9092}
+  if [ -z "$nodes$controllers" ]; then
+    nodes=$(if $remote; then echo ${#hosts[@]}; else echo 3; fi)
+    [ "$nodes" -le 5 ] || die "--hosts names $nodes hosts, and at most 5 nodes can be controllers; add: --controllers 3 --brokers $nodes"
+  fi
+  [ "${nodes:-0}" -le 5 ] || die "--nodes $nodes: must be 1 to 5 for a new cluster; more brokers: --controllers 3 --brokers $nodes"
+  place_nodes "${nodes:-0}" broker,controller
+  place_nodes "${controllers:-0}" controller
+  place_nodes "${brokers:-0}" broker
   plan_voters=$(each_endpoint controller raft id)
   plan_controllers=$(each_endpoint controller internal)
+}
+
+# plan_existing_cluster: every node keeps the host, roles and ports of its server.properties. Sets cluster_id and base_port.
+plan_existing_cluster() {
+  local id first='' known_port
+  for id in $(found_ids); do
+    first=${first:-$id}
+    [ "${node_cluster[$id]}" = "${node_cluster[$first]}" ] ||
+      die "node $first ($(at "${node_at[$first]}")${node_home[$first]}) belongs to cluster ${node_cluster[$first]}, but" \
+        "node $id ($(at "${node_at[$id]}")${node_home[$id]}) to ${node_cluster[$id]};" \
+        "move the stale one away, or choose another --dir"
+    [[ ${node_internal[$id]} =~ :([0-9]+)$ ]] ||
+      die "$(at "${node_at[$id]}")${node_home[$id]}/server.properties has no INTERNAL listener; fix it" \
+        "($bin_dir/flotilla config check FILE)"
+    plan_node "$id" "${node_at[$id]}" "${node_roles_at[$id]}" $((BASH_REMATCH[1] - 1))
+    if [ "${node_voters[$id]}" != - ]; then plan_voters=${plan_voters:-${node_voters[$id]}}; fi
+  done
+  cluster_id=${node_cluster[$first]}
+  plan_missing_voters
+  plan_controllers=$(tr ',' '\n' <<<"$bootstrap_servers,$(each_endpoint controller internal)" | awk 'NF && !seen[$0]++' | paste -sd, -)
+  known_port=$({ for_each_line "${plan_port[@]}"; tr ',' '\n' <<<"$plan_voters" | awk -F: 'NF { print $NF - 2 }'; } | sort -n | sed -n 1p)
+  [ "${base_port:-$known_port}" = "$known_port" ] ||
+    die "the cluster in $cluster_dir uses base port $known_port, not $base_port; omit --base-port, or choose another --dir"
+  base_port=$known_port
+  # An unreachable host may have nodes with any id.
+  if [ ${#unreachable[@]} = 0 ]; then plan_added_nodes; fi
+}
+
+# plan_missing_voters: the initial voters that have no directory. They are created only if no node has data yet.
+plan_missing_voters() {
+  local voter id host candidate roles=controller
+  if [ "$(count_of broker,controller)" -gt 0 ]; then roles=broker,controller; fi
+  for voter in ${plan_voters//,/ }; do
+    id=${voter%%@*} host=''
+    [ -z "${node_at[$id]:-}${forgotten[$id]:-}" ] || continue
+    for candidate in "${hosts[@]}"; do
+      if [[ $voter == *"@$(address_of "$candidate"):"* ]]; then host=$candidate; fi
+    done
+    [ -n "$host" ] ||
+      die "the cluster in $cluster_dir has the voters $plan_voters, but the host of node $id is not listed; list it, or if the" \
+        "node has left the cluster: $bin_dir/stop-cluster.sh$(again) --node $id --forget"
+    plan_node "$id" "$host" "$roles" $((${voter##*:} - 2))
+    if [ -z "${unreachable[$host]:-}" ] && [[ " ${node_used[*]} " == *" yes "* ]]; then
+      left_out[$id]=yes
+      say "$(at "$host")node $id is skipped: its directory ${dir_at[$host]}/node-$id is missing, and a" \
+        "controller without its data could vote twice in a term. Check that the disk is mounted. If it is lost, see" \
+        "\"Replace a voter that lost its disk\" in docs/operate/recovery.md" >&2
+    fi
+  done
+}
+
+# plan_added_nodes: the brokers whose directory is missing, then those that the counts or new hosts ask for.
+plan_added_nodes() {
+  local id host last=${plan_ids[-1]} missing=0 roles=broker
+  [ -n "$(each_endpoint controller internal)" ] || die "there is no controller in $cluster_dir; list all hosts of the cluster"
+  for ((id = 1; id < last; id++)); do [ -n "${plan_host[$id]:-}${forgotten[$id]:-}" ] || missing=$((missing + 1)); done
+  [ "$missing" -le ${#node_at[@]} ] ||
+    die "$cluster_dir has node $last, but lacks $missing nodes before it; list all hosts of the cluster, or move that node away"
+  place_nodes "$missing" broker
+  if $combined; then roles=broker,controller; fi
+  if [ -n "$nodes" ]; then
+    [ "$nodes" -ge ${#plan_ids[@]} ] || refuse_counts "--nodes $nodes"
+    place_nodes $((nodes - ${#plan_ids[@]})) "$roles"
+  elif [ -n "$controllers" ]; then
+    if [ "$(count_of broker,controller)" -gt 0 ] || [ "$controllers" -lt "$(count_of controller)" ] ||
+      [ "$brokers" -lt "$(count_of broker)" ]; then
+      refuse_counts "--controllers $controllers --brokers $brokers"
+    fi
+    place_nodes $((controllers - $(count_of controller))) controller
+    place_nodes $((brokers - $(count_of broker))) broker
+  else
+    for host in "${hosts[@]}"; do
+      if [[ " ${plan_host[*]} " != *" $host "* ]] && [ -z "${forgotten_at[$host]:-}" ]; then place_node "$roles" "$host"; fi
+    done
+    if [ "$(count_of controller)" = ${#plan_ids[@]} ]; then place_node broker; fi
+  fi
+  [ $((${#plan_ids[@]} - $(count_of broker))) -le 5 ] || die "nothing was started: at most 5 nodes can be controllers; add brokers instead"
+}
+
+refuse_counts() {
+  die "$cluster_dir holds the data of a cluster of $(shape_text), which does not match $1; start that one without --nodes," \
+    "--controllers and --brokers, $(if $remote; then echo 'or'; else echo 'delete it with --clean, or'; fi) choose another --dir." \
+    "To remove a node, see stop-cluster.sh --help"
+}
+
+# count_of ROLES: how many planned nodes have exactly these roles.
+count_of() { for_each_line "${plan_roles[@]}" | grep -cx "$1" || true; }
+
+shape_text() {
+  local roles count text=''
+  for roles in broker,controller controller broker; do
+    count=$(count_of "$roles")
+    [ "$count" = 0 ] || text+="${text:+ and }$count ${roles/broker,controller/combined node}s"
+  done
+  printf '%s' "$text"
 }
 
 # planned_on HOST: its nodes, sorted, except those in left_out.
@@ -39,6 +157,9 @@ planned_on() {
 }
 
 has_role() { [[ ${plan_roles[$1]} == *"$2"* ]]; }
+
+# joins_quorum ID: whether the node is a controller that is not among the initial voters.
+joins_quorum() { has_role "$1" controller && [[ ,$plan_voters != *",$1@"* ]]; }
 
 # port_of ID client|internal|raft|http
 port_of() {
@@ -65,9 +186,10 @@ each_endpoint() {
 listeners_of() {
   if has_role "$1" broker; then printf 'CLIENT://%s:%s,' "$2" "$(port_of "$1" client)"; fi
   printf 'INTERNAL://%s:%s' "$2" "$(port_of "$1" internal)"
+  if joins_quorum "$1"; then printf ',RAFT://%s:%s' "$2" "$(port_of "$1" raft)"; fi
 }
 
-# planned_properties ID CLUSTER_ID: the node's server.properties, without log.dirs, which the host adds. Remote nodes
+# planned_properties ID CLUSTER_ID: a new node's server.properties, without log.dirs, which the host adds. Remote nodes
 # listen on all addresses, because a host may resolve its own name to loopback (Debian's 127.0.1.1).
 planned_properties() {
   local address
@@ -81,13 +203,12 @@ planned_properties() {
   else
     echo "listeners=$(listeners_of "$1" "$address")"
   fi
-  if has_role "$1" controller; then echo "controller.quorum.voters=$plan_voters"; fi
+  if has_role "$1" controller && ! joins_quorum "$1"; then echo "controller.quorum.voters=$plan_voters"; fi
   echo "controller.quorum.bootstrap.servers=$plan_controllers"
   if $enable_http_api && has_role "$1" broker; then echo "http.api.enable=true"; fi
 }
 
-# security_properties ID: what a new node of a secure cluster has in addition. These are not compared with an existing
-# node's file, so the operator may edit them.
+# security_properties ID: what a new node of a secure cluster has in addition.
 security_properties() {
   local home=${dir_at[${plan_host[$1]}]:-$cluster_dir}/node-$1
   echo "listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:SSL"
@@ -99,74 +220,4 @@ security_properties() {
   echo "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
   echo "super.users=User:CN=admin"
   if has_role "$1" broker; then echo "http.api.enable=true"; fi
-}
-
-# shape_text NODES CONTROLLERS BROKERS
-shape_text() { if [ "$1" -gt 0 ]; then echo "$1 combined nodes"; else echo "$2 controllers and $3 brokers"; fi; }
-
-# Adopts the node counts of an existing cluster. Rejects options that differ from them, except for more brokers.
-take_over_shape() {
-  local id port voters=0 first='' last=0 combined=0 known_controllers=0 known_brokers=0 known_port=''
-  for id in $(found_ids); do
-    first=${first:-$id} last=$id
-    if [ "${node_roles_at[$id]}" = broker,controller ]; then combined=1; fi
-    if [ "${node_voters[$id]}" != - ]; then voters=$(tr ',' '\n' <<<"${node_voters[$id]}" | wc -l); fi
-    [[ ${node_internal[$id]} =~ :([0-9]+)$ ]] ||
-      die "$(at "${node_at[$id]}")${node_home[$id]}/server.properties has no INTERNAL listener; fix it" \
-        "($bin_dir/flotilla config check FILE)"
-    port=$((BASH_REMATCH[1] - 1))
-    if [ -z "$known_port" ] || [ "$port" -lt "$known_port" ]; then known_port=$port; fi
-  done
-  if [ "$combined" = 1 ]; then
-    combined=$voters
-  else
-    known_controllers=$((voters > 0 ? voters : first - 1))
-    known_brokers=$((last > known_controllers ? last - known_controllers : 0))
-    if [ "$known_brokers" = 0 ]; then known_brokers=${brokers:-1}; fi
-  fi
-  if [ -n "$nodes" ] && [ "$nodes" != "$combined" ] ||
-    [ -n "$controllers" ] && { [ "$controllers" != "$known_controllers" ] || [ "$brokers" -lt "$known_brokers" ]; }; then
-    die "$cluster_dir holds the data of a cluster of $(shape_text "$combined" "$known_controllers" "$known_brokers")," \
-      "not $(shape_text "${nodes:-0}" "${controllers:-0}" "${brokers:-0}"); start that one without --nodes, --controllers" \
-      "and --brokers, $(if $remote; then echo 'or'; else echo 'delete it with --clean, or'; fi) choose another --dir"
-  fi
-  [ -z "$base_port" ] || [ "$base_port" = "$known_port" ] ||
-    die "the cluster in $cluster_dir uses base port $known_port, not $base_port; omit --base-port," \
-      "or choose another --dir"
-  nodes=$combined controllers=$known_controllers base_port=$known_port
-  brokers=$((${brokers:-0} > known_brokers ? brokers : known_brokers))
-}
-
-# Checks the plan against the hosts: nodes of another cluster, nodes on the wrong host, and missing nodes.
-match_plan() {
-  local id other='' known=no
-  for id in $(found_ids); do
-    if [ -n "$other" ] && [ "${node_cluster[$id]}" != "${node_cluster[$other]}" ]; then
-      die "node $other ($(at "${node_at[$other]}")${node_home[$other]}) belongs to cluster ${node_cluster[$other]}, but" \
-        "node $id ($(at "${node_at[$id]}")${node_home[$id]}) to ${node_cluster[$id]};" \
-        "move the stale one away, or choose another --dir"
-    fi
-    other=$id
-    if [ "${node_voters[$id]}" != - ] && [ "${node_voters[$id]}" != "$plan_voters" ]; then
-      die "the cluster in $cluster_dir has the voters ${node_voters[$id]}, but this command would configure $plan_voters;" \
-        "list the same hosts in the same order as the first time, with the same options"
-    fi
-    [ -n "${plan_host[$id]:-}" ] ||
-      die "$(at "${node_at[$id]}")${node_home[$id]} is not one of the nodes that this command specifies;" \
-        "move it away, or choose another --dir"
-    [ "${node_at[$id]}" = "${plan_host[$id]}" ] ||
-      die "node $id is on ${node_at[$id]}, and this command puts it on ${plan_host[$id]};" \
-        "list the hosts in the same order as the first time"
-    if [ "${node_used[$id]}" = yes ]; then known=yes; fi
-  done
-  for id in "${plan_ids[@]}"; do
-    if [ -n "${node_at[$id]:-}" ] || [ -n "${unreachable[${plan_host[$id]}]:-}" ]; then continue; fi
-    if [ $known = yes ] && has_role "$id" controller; then
-      left_out[$id]=yes
-      say "$(at "${plan_host[$id]}")node $id is skipped: its directory ${dir_at[${plan_host[$id]}]}/node-$id is missing, and a" \
-        "controller without its data could vote twice in a term. Check that the disk is mounted. If it is lost, see" \
-        "\"Replace a voter that lost its disk\" in docs/operate/recovery.md" >&2
-    fi
-  done
-  cluster_id=${other:+${node_cluster[$other]}}
 }

@@ -28,6 +28,15 @@ open_secrets() {
   if $secure; then scheme=https command_config=(--command-config "$secrets/client.properties"); fi
 }
 
+# tool COMMAND ARGUMENT...: runs a flotilla command as the administrator.
+tool() { "$FLOTILLA_SCRIPTS/flotilla" "$@" ${command_config[@]+"${command_config[@]}"}; }
+
+# registered_brokers ENDPOINTS: the id and client endpoint of each registered broker, a line each.
+registered_brokers() { tool cluster describe --bootstrap-server "$1" | awk 'NR > 1 { print $1, $2 }'; }
+
+# current_voters ENDPOINTS: their ids, between spaces.
+current_voters() { tool metadata-quorum describe --status --bootstrap-server "$1" | sed -n 's/^CurrentVoters://p' | tr -c 0-9 ' '; }
+
 require_secrets() {
   local missing=$secrets/client.properties
   if [ -z "$secure_first_host" ] || [ -f "$missing" ]; then return 0; fi

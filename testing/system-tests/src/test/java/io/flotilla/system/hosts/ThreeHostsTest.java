@@ -196,11 +196,11 @@ class ThreeHostsTest {
     }
 
     @Test
-    void differentHostOrderIsRejected() {
-        Result refused = HOSTS.script("start-cluster.sh", "--hosts", "host2,host1,host3");
+    void listWithoutTheHostOfAVoterIsRejected() {
+        Result refused = HOSTS.script("start-cluster.sh", "--hosts", "host2,host1");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.output())
-                .contains("has the voters 1@host1:9094,2@host2:9094,3@host3:9094", "in the same order");
+                .contains("has the voters 1@host1:9094,2@host2:9094,3@host3:9094", "the host of node 3 is not listed");
     }
 
     @Test

@@ -92,34 +92,71 @@ class NodeFoldersTest {
         node(1, "controller.quorum.voters=" + VOTERS);
         node(2, "controller.quorum.voters=" + VOTERS);
 
-        Shell.Run plan = Shell.run(
-                Map.of(),
-                ". " + Shell.SCRIPTS + "/lib.sh; . " + Shell.SCRIPTS + "/lib/hosts.sh; . " + Shell.SCRIPTS
-                        + "/lib/plan.sh; "
-                        + "cluster_option --dir " + folder + "; open_hosts; inspect_hosts; "
-                        + "plan_nodes 3 0 0 31000; match_plan; echo to start: $(planned_on here)");
-
-        assertThat(plan.code()).as(plan.output()).isZero();
-        assertThat(plan.output())
+        assertThat(plan(":"))
                 .contains("node 3 is skipped", "Replace a voter that lost its disk")
-                .endsWith("to start: 1 2\n");
+                .endsWith("start 1 2; add \n");
     }
 
-    /** A controller that was added as in docs/operate/operations.md has a RAFT listener and no initial voters. */
     @Test
-    void addedVoterPassesTheConfigCheckButAChangedPortFails() throws Exception {
-        Path node = node(3, "");
-        String plan =
-                "listeners=CLIENT://127.0.0.1:31020,INTERNAL://127.0.0.1:31021\ncontroller.quorum.voters=" + VOTERS;
-        String check = NODE_FUNCTIONS + "node_command check " + folder + " 3 $'" + plan.replace("\n", "\\n") + "'";
-        Path properties = node.resolve("server.properties");
-        String written = Files.readString(properties).replace("INTERNAL://", "RAFT://127.0.0.1:31022,INTERNAL://");
-        Files.writeString(properties, written);
+    void higherCountAddsBrokersOnTheNextPorts() throws Exception {
+        threeVoters();
 
-        assertThat(Shell.run(Map.of(), check)).isEqualTo(new Shell.Run(0, ""));
+        assertThat(plan("nodes=5"))
+                .contains("process.roles=broker\nnode.id=5\n", "listeners=CLIENT://127.0.0.1:31040,")
+                .doesNotContain("controller.quorum.voters")
+                .endsWith("start 1 2 3 4 5; add 4 5\n");
+        assertThat(plan("nodes=2")).contains("a cluster of 3 combined nodes, which does not match --nodes 2");
+    }
 
-        Files.writeString(properties, written.replace("31021", "31099"));
-        assertThat(Shell.run(Map.of(), check).output()).contains("listeners is", "31099", "this command would set");
+    @Test
+    void addedCombinedNodeJoinsTheQuorumUpToFiveVoters() throws Exception {
+        threeVoters();
+
+        assertThat(plan("nodes=4 combined=true"))
+                .contains("process.roles=broker,controller", "RAFT://127.0.0.1:31032")
+                .doesNotContain("controller.quorum.voters");
+        assertThat(plan("nodes=6 combined=true")).contains("at most 5 nodes can be controllers");
+    }
+
+    /** The changes of "Add a voter" and "Remove a voter" in docs/operate/operations.md. */
+    @Test
+    void nodesKeepTheRolesOfTheirOwnFiles() throws Exception {
+        threeVoters();
+        node(3, "process.roles=broker");
+        node(4, "process.roles=controller\nlisteners=INTERNAL://127.0.0.1:31031,RAFT://127.0.0.1:31032");
+
+        assertThat(plan(":")).isEqualTo("2 combined nodes and 1 controllers and 1 brokers: start 1 2 3 4; add \n");
+    }
+
+    @Test
+    void forgottenVoterIsNotExpectedAndItsIdAndPortsAreNotReused() throws Exception {
+        threeVoters();
+
+        assertThat(Shell.run(Map.of(), NODE_FUNCTIONS + "node_command forget " + folder + " 1"))
+                .isEqualTo(new Shell.Run(0, ""));
+
+        assertThat(folder.resolve("forgotten-node-1/node-1/data/something")).exists();
+        assertThat(plan("base_port=31000")).isEqualTo("2 combined nodes: start 2 3; add \n");
+        assertThat(plan("nodes=3")).contains("CLIENT://127.0.0.1:31030").endsWith("start 2 3 4; add 4\n");
+    }
+
+    private void threeVoters() throws IOException {
+        for (int id = 1; id <= 3; id++) {
+            node(id, "controller.quorum.voters=" + VOTERS);
+        }
+    }
+
+    /** Prints what start-cluster.sh plans with these variables: the added nodes' files, then a summary. */
+    private String plan(String variables) throws Exception {
+        return Shell.run(
+                        Map.of("SCRIPTS", Shell.SCRIPTS.toString(), "DIR", folder.toString()), """
+                . "$SCRIPTS/lib.sh"; . "$SCRIPTS/lib/hosts.sh"; . "$SCRIPTS/lib/plan.sh"
+                nodes= controllers= base_port= combined=false enable_http_api=false; %s
+                cluster_option --dir "$DIR"; open_hosts; inspect_hosts; plan_existing_cluster
+                for id in "${added[@]}"; do planned_properties "$id" one; done
+                echo "$(shape_text): start" $(planned_on here)"; add ${added[*]}"
+                """.formatted(variables))
+                .output();
     }
 
     /** Creates the folder of a combined node with data. The ports of node n start at 31000 + 10(n-1). */
