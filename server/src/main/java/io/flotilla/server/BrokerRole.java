@@ -9,6 +9,7 @@ import io.flotilla.broker.replica.LogManager;
 import io.flotilla.broker.worker.Workers;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.server.config.KafkaConfig;
@@ -240,6 +241,10 @@ final class BrokerRole implements AutoCloseable {
         details.put("epoch", epoch);
         details.put("metadataRevision", base.image.get().revision());
         return new Health.Role("broker", stalled.orElse(notReadyReason), details);
+    }
+
+    MetadataImage image() {
+        return base.image.get();
     }
 
     /** The highest metadata revision that the log directories have recorded; a broker epoch is a revision too. */

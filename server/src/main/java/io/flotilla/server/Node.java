@@ -21,6 +21,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -150,13 +151,18 @@ final class Node implements AutoCloseable {
         HttpApi api = new HttpApi(
                 config.httpApi(), config.broker(), threads.onDemand("http-api", HTTP_API_THREADS_MAX), clock);
         Executor pageThreads = threads.onDemand("http", HTTP_THREADS_MAX);
+        var stopCheck = new StopCheck(
+                config,
+                clock,
+                security::openChannel,
+                () -> Optional.ofNullable(broker).map(BrokerRole::image));
         boolean servesApi = config.broker() && config.httpApi().enabled();
         config.listeners()
                 .http()
                 .ifPresent(endpoint -> opened(HttpListener.open(
                         endpoint,
                         () -> new Router(
-                                pages.all(),
+                                pages.all(stopCheck),
                                 pageThreads,
                                 Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
                                         .toList()),

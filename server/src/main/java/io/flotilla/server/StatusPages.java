@@ -64,10 +64,11 @@ final class StatusPages {
         return now;
     }
 
-    List<Page> all() {
+    List<Page> all(StopCheck stopCheck) {
         return List.of(
                 new Page("/metrics", () -> new Page.Response(200, MetricsPage.CONTENT_TYPE, metrics.render())),
                 new Page("/health/live", health::live),
-                new Page("/health/ready", health::ready));
+                new Page("/health/ready", health::ready),
+                new Page("/health/safe-to-stop", () -> health.safeToStop(stopCheck.causes())));
     }
 }

@@ -46,7 +46,8 @@ public final class QuorumDescription {
                     .setNodeId(member.voter().id())
                     .setEndpoint(member.voter().host() + ":" + member.voter().port())
                     .setLogEndIndex(member.matchIndex())
-                    .setLag(lag);
+                    .setLag(lag)
+                    .setLastContactMs(member.lastContactMs());
             if (member.votes()) {
                 lagMax = Math.max(lagMax, lag);
                 response.addVoters(node);

@@ -43,22 +43,31 @@ public final class Health {
 
     /** Always 200: restarting a node that is waiting for other nodes would not help. */
     public Response live() {
-        return response(true, "live", List.of());
+        return response(true, "live", List.of(), List.of());
     }
 
     /** 200 if every role is ready, otherwise 503. */
     public Response ready() {
         List<Role> now = roles.get();
         boolean ready = now.stream().allMatch(Role::ready);
-        return response(ready, ready ? "ready" : "not ready", now);
+        return response(ready, ready ? "ready" : "not ready", now, List.of());
     }
 
-    private Response response(boolean healthy, String status, List<Role> now) {
+    /** 200 if there is no cause against stopping this node, otherwise 503 with the causes. */
+    public Response safeToStop(List<String> causes) {
+        return response(causes.isEmpty(), causes.isEmpty() ? "safe to stop" : "not safe to stop", List.of(), causes);
+    }
+
+    private Response response(boolean healthy, String status, List<Role> now, List<String> causes) {
         StringWriter body = new StringWriter();
         try (JsonGenerator json = JSON.createGenerator(body).useDefaultPrettyPrinter()) {
             json.writeStartObject();
             json.writeStringField("status", status);
             json.writeNumberField("node", nodeId);
+            if (!causes.isEmpty()) {
+                json.writeFieldName("causes");
+                json.writeArray(causes.toArray(String[]::new), 0, causes.size());
+            }
             for (Role role : now) {
                 json.writeObjectFieldStart(role.name());
                 json.writeStringField("status", role.ready() ? "ready" : "not ready");

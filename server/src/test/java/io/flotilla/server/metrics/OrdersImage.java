@@ -15,12 +15,12 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Metadata of topic orders on brokers 1 to 3, of which 3 is fenced. */
-final class OrdersImage {
+public final class OrdersImage {
     static final TopicId ORDERS = new TopicId(new UUID(1, 1));
 
     private OrdersImage() {}
 
-    static MetadataImage with(PartitionState... partitions) {
+    public static MetadataImage with(PartitionState... partitions) {
         MetadataImage image = MetadataImage.EMPTY.withCluster("c", "h").withRevision(40);
         for (int id = 1; id <= 3; id++) {
             image = image.withBrokers(image.brokers().with(broker(id, id == 3)));
@@ -48,7 +48,7 @@ final class OrdersImage {
     }
 
     /** A partition with replicas on 1, 2 and 3, in this order of preference. */
-    static PartitionState led(int leader, int leaderEpoch, Integer... isr) {
+    public static PartitionState led(int leader, int leaderEpoch, Integer... isr) {
         return new PartitionState(
                 List.of(new Replica(1, 4), new Replica(2, 4), new Replica(3, 4)),
                 List.of(isr),

@@ -156,7 +156,7 @@ class AuthorizationRulesTest {
             """);
 
     private static final Map<String, Rule> HTTP = table("""
-            public: GET /health/live, GET /health/ready
+            public: GET /health/live, GET /health/ready, GET /health/safe-to-stop
             authenticated: GET /v1/openapi.yaml, GET /v1/cluster, GET /, GET /console/{file}
             topic.CREATE: POST /v1/topics
             topic.DELETE: DELETE /v1/topics/{topic}
@@ -342,7 +342,8 @@ class AuthorizationRulesTest {
 
     @Test
     void everyHttpRouteFollowsItsRule() throws Exception {
-        List<String> routes = new ArrayList<>(List.of("GET /metrics", "GET /health/live", "GET /health/ready"));
+        List<String> routes = new ArrayList<>(
+                List.of("GET /metrics", "GET /health/live", "GET /health/ready", "GET /health/safe-to-stop"));
         var api = new HttpApi(new HttpApiConfig(true, Set.of(), 2), true, Runnable::run, new SystemClock());
         Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
                 .forEach(route -> routes.add(route.method() + " " + route.path()));
@@ -372,6 +373,7 @@ class AuthorizationRulesTest {
         Scrape.Response response = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
         boolean admitted = response.status() == 200
                 || Stream.of(
+                                "not safe to stop",
                                 "TOPIC_ALREADY_EXISTS",
                                 "COORDINATOR_LOAD_IN_PROGRESS",
                                 "the receipt is malformed",

@@ -56,6 +56,10 @@ class MetricsTest {
         return Scrape.get(CLUSTER.http(id), "/health/ready");
     }
 
+    private static Scrape.Response safeToStop(int id) {
+        return Scrape.get(CLUSTER.http(id), "/health/safe-to-stop");
+    }
+
     private static void produce(String topic, int records) {
         try (Producer producer = new Producer(CLUSTER.config(Map.of("linger.ms", "0")))) {
             for (int i = 0; i < records; i++) {
@@ -135,8 +139,19 @@ class MetricsTest {
         double shrinksBefore = sum("flotilla_isr_shrinks_total");
         int victim = CLUSTER.admin().describeCluster().controllerId() % 3 + 1;
 
+        int next = victim % 3 + 1;
+        Await.until(
+                "node " + next + " may stop", TIMEOUT, () -> safeToStop(next).status() == 200);
+
         CLUSTER.node(victim).kill();
         awaitSum("flotilla_fenced_broker_count", 1);
+        Await.until(
+                "node " + next + " reports both risks",
+                TIMEOUT,
+                () -> safeToStop(next)
+                        .body()
+                        .matches("(?s).*below min.insync.replicas.*brokers \\[" + victim + "].*lose its majority.*"));
+        assertThat(safeToStop(next).status()).isEqualTo(503);
         assertThat(sum("flotilla_active_broker_count")).isEqualTo(2);
         awaitSum("flotilla_global_under_replicated_partitions", partitions);
         awaitSum("flotilla_under_replicated_partitions", partitions);
@@ -162,6 +177,7 @@ class MetricsTest {
         CLUSTER.node(3).kill();
         Await.until("node 1 is not ready", TIMEOUT, () -> ready(1).status() == 503);
         assertThat(ready(1).body()).contains("\"lacking\"");
+        assertThat(safeToStop(1).body()).contains("not safe to stop");
         assertThat(Scrape.get(CLUSTER.http(1), "/health/live").status()).isEqualTo(200);
         assertThat(Scrape.of(CLUSTER.http(1)).value("flotilla_active_controller_count"))
                 .isZero();
