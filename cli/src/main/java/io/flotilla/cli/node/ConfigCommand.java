@@ -49,7 +49,11 @@ public final class ConfigCommand {
                     String voters)
             throws InputFileException {
         try {
-            spec.commandLine().getOut().print(ConfigMigration.migrate(file, voters));
+            String migrated = ConfigMigration.migrate(file, voters);
+            migrated.lines()
+                    .filter(line -> line.startsWith("# " + ConfigMigration.WARNING))
+                    .forEach(line -> spec.commandLine().getErr().println(line.substring(2)));
+            spec.commandLine().getOut().print(migrated);
             spec.commandLine().getOut().flush();
             return 0;
         } catch (ConfigException e) {

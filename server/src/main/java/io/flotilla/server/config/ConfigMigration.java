@@ -1,6 +1,7 @@
 package io.flotilla.server.config;
 
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.text.Suggestion;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
@@ -13,6 +14,9 @@ import java.util.Optional;
 
 /** Converts a Kafka broker's file, of the ZooKeeper era or KRaft, to Flotilla's own keys. */
 public final class ConfigMigration {
+    /** Starts a comment that the user must see, even if the new file is never read. */
+    public static final String WARNING = "warning: ";
+
     private static final String LISTENERS = ServerKey.LISTENERS.key();
     private static final String ADVERTISED = ServerKey.ADVERTISED_LISTENERS.key();
 
@@ -76,6 +80,7 @@ public final class ConfigMigration {
             throw new IllegalArgumentException("this is a KRaft file, which names its controllers; leave out --voters");
         }
         notes.addAll(KraftFile.translate(entries));
+        removeUnknownKeys();
         notes.add("log.dirs must be empty directories: Flotilla does not read Kafka's logs");
     }
 
@@ -87,6 +92,22 @@ public final class ConfigMigration {
         String advertisedHost = take("advertised.host.name", host);
         if (entries.putIfAbsent(LISTENERS, "PLAINTEXT://" + host + ":" + port) == null) {
             entries.putIfAbsent(ADVERTISED, "PLAINTEXT://" + advertisedHost + ":" + advertisedPort);
+        }
+    }
+
+    /** Kafka ignores a misspelled key, so it is not corrected. Security settings stay, and fail the validation. */
+    private void removeUnknownKeys() {
+        for (String key : List.copyOf(entries.keySet())) {
+            Optional<String> meant = Suggestion.nearest(key, ServerKey.names());
+            boolean mustFail = key.equals("broker.id")
+                    || ForeignKeys.advice(key)
+                            .or(() -> meant.flatMap(ForeignKeys::advice))
+                            .isPresent();
+            if (ServerKey.named(key).isEmpty() && !mustFail) {
+                entries.remove(key);
+                notes.add(WARNING + "removed the unknown key " + key
+                        + meant.map(near -> "; did you mean " + near + "?").orElse(""));
+            }
         }
     }
 

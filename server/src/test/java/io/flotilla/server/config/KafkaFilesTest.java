@@ -167,6 +167,21 @@ class KafkaFilesTest {
     }
 
     @Test
+    void migrationRemovesAMisspelledKeyWithAWarningUnlessItIsAboutSecurity() throws Exception {
+        String migrated = ConfigMigration.migrate(file(ZOOKEEPER + "auto.create.topic.enable=false"), "");
+
+        assertThat(migrated)
+                .contains(
+                        "# warning: removed the unknown key auto.create.topic.enable",
+                        "mean auto.create.topics.enable?");
+        assertThat(load(migrated).kafka().autoCreateTopics())
+                .as("as under Kafka, which ignored the key")
+                .isTrue();
+        assertThatThrownBy(() -> ConfigMigration.migrate(file(ZOOKEEPER + "authoriser.class.name=x"), ""))
+                .hasMessageContaining("did you mean authorizer.class.name?");
+    }
+
+    @Test
     void migrationKeepsNodeTrafficOnTheInterBrokerInterface() throws Exception {
         String migrated = ConfigMigration.migrate(file(ZOOKEEPER + """
                 listeners=EXT://0.0.0.0:9092,REPL://private:9094
