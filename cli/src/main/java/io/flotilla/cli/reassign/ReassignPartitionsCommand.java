@@ -9,7 +9,10 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription.BrokerDescription;
 import io.flotilla.client.PartitionReassignment;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.server.input.ErrorMessages;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,6 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Generates, executes, verifies and cancels reassignments between brokers and between log directories. */
@@ -79,6 +83,18 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
     private boolean disableRackAware;
 
     @Option(
+            names = "--plan-file",
+            paramLabel = "FILE",
+            description = "with --generate: also write the proposed reassignment there, for --execute")
+    private @Nullable Path proposedFile;
+
+    @Option(
+            names = "--rollback-file",
+            paramLabel = "FILE",
+            description = "with --generate: also write the current assignment there, to undo the plan")
+    private @Nullable Path rollbackFile;
+
+    @Option(
             names = "--reassignment-json-file",
             paramLabel = "FILE",
             description = {
@@ -105,6 +121,14 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        if (!action.generate && (proposedFile != null || rollbackFile != null)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--plan-file and --rollback-file require --generate; other actions read --reassignment-json-file");
+        }
+        if (proposedFile != null && proposedFile.equals(rollbackFile)) {
+            throw new ParameterException(spec.commandLine(), "--plan-file and --rollback-file must be different files");
+        }
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             if (action.generate) {
                 return generate(admin);
@@ -151,6 +175,8 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
         Map<TopicPartition, List<Integer>> plan = new ReplicaPlan(racks).spread(present);
         plan.entrySet().removeIf(move -> move.getValue().equals(present.get(move.getKey())));
         present.keySet().retainAll(plan.keySet());
+        write(rollbackFile, present);
+        write(proposedFile, plan);
         out().println("Current partition replica assignment");
         out().println(PartitionsFile.text(present));
         out().println();
@@ -158,6 +184,19 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
         out().println(PartitionsFile.text(plan));
         out().flush();
         return 0;
+    }
+
+    private static void write(@Nullable Path file, Map<TopicPartition, List<Integer>> replicas)
+            throws IOException, CommandFailure {
+        if (file == null) {
+            return;
+        }
+        String text = PartitionsFile.text(replicas) + "\n";
+        try {
+            Files.writeString(file, text);
+        } catch (IOException e) {
+            throw new CommandFailure("cannot write " + file + ": " + ErrorMessages.describe(e));
+        }
     }
 
     private int list(Admin admin) throws Exception {
