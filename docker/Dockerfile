@@ -6,10 +6,12 @@ FROM ${BASE}
 RUN useradd --system --user-group --uid 9092 --home-dir /var/lib/flotilla --no-create-home --shell /usr/sbin/nologin \
       flotilla \
  && install -d -o flotilla -g flotilla /etc/flotilla /var/lib/flotilla \
- && ln -s /opt/flotilla/scripts/flotilla /usr/local/bin/flotilla
+ && ln -s /opt/flotilla/scripts/flotilla /usr/local/bin/flotilla \
+ && mkdir -p /opt/kafka && ln -s /usr/local/bin /opt/kafka/bin
 
 # What changes rarely comes first, so that an image of new code adds only the last layers.
 COPY libraries /opt/flotilla/lib
+COPY kafka /usr/local/bin
 COPY jars /opt/flotilla/lib
 COPY scripts /opt/flotilla/scripts
 

@@ -90,7 +90,7 @@ for jar in "$FLOTILLA_LIB"/*.jar; do
   esac
 done
 cp "$FLOTILLA_SCRIPTS"/{flotilla,lib.sh,archive-classes.sh} "$FLOTILLA_ROOT/docker/entrypoint.sh" "$folder/context/scripts"
-cp "$FLOTILLA_ROOT/docker/Dockerfile" "$folder/context"
+cp -RP "$FLOTILLA_SCRIPTS/kafka" "$FLOTILLA_ROOT/docker/Dockerfile" "$folder/context"
 chmod -R a+rX "$folder/context"
 before=$(docker image inspect --format '{{.Id}}' "$tag" 2>/dev/null || true)
 # Without the buildx plugin only the classic builder is there.

@@ -50,9 +50,10 @@ check_tar() {
   # Owned by root, so the package is read-only.
   tar -xzf "$dist"/*.tar.gz -C "$home" --no-same-owner
   unprivileged bin/flotilla config check config/server.properties
+  unprivileged bin/flotilla config check config/flotilla.properties
   unprivileged bin/start-cluster.sh --base-port 24092 --timeout 180
   cat "$home"/flotilla-*/docs/*/*.md >"$file"
-  unprivileged bin/flotilla topics "${at[@]}" --create --topic carried --partitions 1 --replication-factor 3
+  unprivileged bin/kafka-topics.sh "${at[@]}" --create --topic carried --partitions 1 --replication-factor 3
   unprivileged bin/flotilla console-producer "${at[@]}" --topic carried <"$file"
   unprivileged bin/flotilla console-consumer "${at[@]}" --topic carried --from-beginning --max-messages "$(wc -l <"$file")" \
     --timeout-ms 60000 | cmp - "$file"
@@ -111,7 +112,7 @@ check_deb() {
   inside 'apt-get install -qq -y /dist/*.deb'
   inside 'systemd-analyze verify /lib/systemd/system/flotilla.service 2>&1 | tee /verified; ! [ -s /verified ]'
   inside "systemctl enable --now flotilla; flotilla cluster ready $server --timeout-ms 120000"
-  inside "flotilla topics $server --create --topic t; echo hello | flotilla console-producer $server --topic t"
+  inside "/usr/lib/flotilla/bin/kafka-topics.sh $server --create --topic t; echo hello | flotilla console-producer $server --topic t"
   # shellcheck disable=SC2016  # for the container's shell
   inside '[ "$(stat -c %U "/proc/$(systemctl show -p MainPID --value flotilla)")" = flotilla ]'
   inside "useradd -m operator1; $cluster/start-cluster.sh $options --systemd 2>&1 | grep 'loginctl enable-linger operator1' || [ \${PIPESTATUS[1]} = 0 ]"

@@ -97,7 +97,7 @@ step() {
 logged() { "$@" 2>&1 | tee -a "$log"; }
 
 lint_scripts() {
-  local scripts=(scripts/*.sh scripts/lib/*.sh scripts/flotilla docker/*.sh examples/*/*.sh .ci/run
+  local scripts=(scripts/*.sh scripts/lib/*.sh scripts/flotilla scripts/kafka/kafka-tool docker/*.sh examples/*/*.sh .ci/run
     testing/system-tests/src/test/resources/hosts/*.sh distribution/src/deb/control/p*)
   if ! command -v shellcheck >/dev/null; then
     [ -z "${CI:-}" ] || die "the scripts cannot be checked: shellcheck is missing"

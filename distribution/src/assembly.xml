@@ -39,6 +39,11 @@
       <excludes><exclude>lib/shares.sh</exclude></excludes>
     </fileSet>
     <fileSet>
+      <directory>../scripts/kafka</directory>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </fileSet>
+    <fileSet>
       <directory>..</directory>
       <outputDirectory>.</outputDirectory>
       <includes>

@@ -124,7 +124,7 @@ public final class Main {
 
     public static CommandLine commandLine() {
         CommandLine commandLine = CommandErrors.newCommandLine(new Main());
-        OlderOptions.addTo(commandLine);
+        KafkaArguments.addTo(commandLine);
         commandLine.setOut(new PrintWriter(System.out, false, StandardCharsets.UTF_8));
         commandLine.setErr(new PrintWriter(System.err, true, StandardCharsets.UTF_8));
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);

@@ -13,6 +13,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -90,7 +91,16 @@ public final class MetadataQuorumCommand {
             name = "remove-controller",
             description = "Permanently remove a voter; if it is running, it shuts down.",
             mixinStandardHelpOptions = true)
-    int removeController(@Mixin ClusterOptions cluster, @Mixin OutputOptions output, @Mixin Change change)
+    int removeController(
+            @Mixin ClusterOptions cluster,
+            @Mixin OutputOptions output,
+            @Mixin Change change,
+            @Option(
+                            names = {"-d", "--controller-directory-id"},
+                            paramLabel = "ID",
+                            description = "ignored: the node id identifies a voter")
+                    @Nullable
+                    String unusedDirectoryId)
             throws IOException, CommandFailure {
         return change(
                 cluster,

@@ -5,6 +5,8 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.input.InputFileException;
+import io.flotilla.server.input.PropertiesFile;
 import java.io.EOFException;
 import java.io.File;
 import java.io.IOException;
@@ -19,8 +21,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -96,36 +99,66 @@ final class NodeProcesses {
     /** This user's nodes that run from the file, with at least these overrides. */
     static List<ProcessHandle> find(Path file, Map<String, String> overrides) throws IOException {
         Path real = file.toRealPath();
-        Optional<String> user = ProcessHandle.current().info().user();
-        return ProcessHandle.allProcesses()
-                .filter(process -> process.info().user().equals(user) && runs(process, real, overrides))
+        return nodes().filter(node -> isSameFile(node.file(), real)
+                        && node.overrides().entrySet().containsAll(overrides.entrySet()))
+                .map(Running::process)
                 .toList();
     }
 
-    private static boolean runs(ProcessHandle process, Path file, Map<String, String> overrides) {
+    /** This user's nodes whose file and overrides match. Nodes in containers are left out. */
+    static List<ProcessHandle> findAll(Predicate<Map<String, String>> config) {
+        return nodes().filter(
+                        node -> isSameFile(asSeenBy(node.process(), "/"), Path.of("/")) && config.test(node.config()))
+                .map(Running::process)
+                .toList();
+    }
+
+    private record Running(ProcessHandle process, Path file, Map<String, String> overrides) {
+        /** Only the overrides, if the file is gone. */
+        Map<String, String> config() {
+            try {
+                Map<String, String> values =
+                        new TreeMap<>(PropertiesFile.read(file).values());
+                values.putAll(overrides);
+                return values;
+            } catch (InputFileException e) {
+                return overrides;
+            }
+        }
+    }
+
+    private static Stream<Running> nodes() {
+        Optional<String> user = ProcessHandle.current().info().user();
+        return ProcessHandle.allProcesses()
+                .filter(process -> process.info().user().equals(user))
+                .flatMap(process -> asNode(process).stream());
+    }
+
+    /** Empty for other processes, including the commands that start, stop or find a node. */
+    private static Optional<Running> asNode(ProcessHandle process) {
         List<String> all = List.of(process.info().arguments().orElse(new String[0]));
         int main = Collections.indexOfSubList(all, List.of(MAIN, "server"));
         if (main < 0) {
-            return false;
+            return Optional.empty();
         }
-        List<String> arguments = all.subList(main + 2, all.size()).stream()
-                .map(argument -> argument.replaceFirst("^--override=", ""))
-                .toList();
-        List<String> given = all.subList(main + 2, all.size());
-        if (IntStream.range(0, given.size())
-                .allMatch(i -> given.get(i).startsWith("--override")
-                        || (i > 0 && given.get(i - 1).equals("--override")))) {
-            arguments = Stream.concat(arguments.stream(), LocalNode.fileOf(process).map(Path::toString).stream())
-                    .toList();
+        Map<String, String> overrides = new TreeMap<>();
+        List<String> rest = new ArrayList<>();
+        for (int i = main + 2; i < all.size(); i++) {
+            String word = all.get(i);
+            if (word.startsWith("--override=") || all.get(i - 1).equals("--override")) {
+                String[] pair = word.replaceFirst("^--override=", "").split("=", 2);
+                overrides.put(pair[0], pair[pair.length - 1]);
+            } else if (!word.equals("--override")) {
+                rest.add(word);
+            }
         }
-        boolean tool =
-                arguments.size() > 1 && arguments.stream().anyMatch(word -> word.matches("stop|status|--?daemon"));
-
-        return !tool
-                && arguments.containsAll(overrides.entrySet().stream()
-                        .map(each -> each.getKey() + "=" + each.getValue())
-                        .toList())
-                && arguments.stream().anyMatch(argument -> isSameFile(asSeenBy(process, argument), file));
+        if (rest.isEmpty()) {
+            return LocalNode.fileOf(process)
+                    .map(file -> new Running(process, asSeenBy(process, file.toString()), overrides));
+        }
+        Path file = asSeenBy(process, rest.get(0));
+        boolean tool = rest.size() > 1 || (rest.get(0).matches("-.*|stop|status") && !Files.exists(file));
+        return tool ? Optional.empty() : Optional.of(new Running(process, file, overrides));
     }
 
     /** A process in a container has its own root, where the same path is another file. */

@@ -10,7 +10,10 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -24,7 +27,8 @@ import picocli.CommandLine.Spec;
         description = "Run a node. On SIGTERM or SIGINT it transfers leadership and shuts down.",
         customSynopsis = {
             "flotilla server [-daemon] [FILE] [--override KEY=VALUE]...",
-            "       flotilla server stop|status [FILE] [--override KEY=VALUE]..."
+            "       flotilla server stop|status [FILE] [--override KEY=VALUE]...",
+            "       flotilla server stop|status --all [--node-id ID | --process-role ROLES]"
         },
         mixinStandardHelpOptions = true)
 public final class ServerCommand implements Callable<Integer> {
@@ -56,6 +60,18 @@ public final class ServerCommand implements Callable<Integer> {
             description = "override a key of the file; with stop and status, select the nodes started with it")
     private Map<String, String> overrides = new LinkedHashMap<>();
 
+    @Option(names = "--all", description = "with stop and status: all of this user's nodes on this host")
+    private boolean all;
+
+    @Option(names = "--node-id", paramLabel = "ID", description = "with --all: only the nodes with this node.id")
+    private @Nullable Integer nodeId;
+
+    @Option(
+            names = "--process-role",
+            paramLabel = "ROLES",
+            description = "with --all: only the nodes with exactly these process.roles; --node-id takes precedence")
+    private @Nullable String roles;
+
     @Override
     public Integer call() throws IOException, InterruptedException, CommandFailure {
         boolean manages = !arguments.isEmpty()
@@ -65,11 +81,19 @@ public final class ServerCommand implements Callable<Integer> {
         if (files.size() > 1 || (manages && daemon)) {
             throw new ParameterException(spec.commandLine(), "expected [-daemon] [FILE], stop [FILE] or status [FILE]");
         }
+        if (all ? !manages || !files.isEmpty() || !overrides.isEmpty() : nodeId != null || roles != null) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "expected stop --all or status --all, with no option but --node-id or --process-role");
+        }
+        if (all) {
+            return manage(arguments.get(0), "no matching node is running", NodeProcesses.findAll(this::isSelected));
+        }
         Path file = files.isEmpty() ? LocalNode.file() : Path.of(files.get(0));
         if (manages) {
             return manage(
                     arguments.get(0),
-                    file,
+                    "no node runs from " + file,
                     files.isEmpty() && !Files.exists(file) ? List.of() : NodeProcesses.find(file, overrides));
         }
         if (files.isEmpty()) {
@@ -80,10 +104,24 @@ public final class ServerCommand implements Callable<Integer> {
         return daemon ? startDaemon(file) : ServerProcess.run(file, overrides, System.getenv());
     }
 
-    private int manage(String action, Path file, List<ProcessHandle> nodes)
+    private boolean isSelected(Map<String, String> config) {
+        if (nodeId != null) {
+            return nodeId.toString()
+                    .equals(config.getOrDefault("node.id", config.getOrDefault("broker.id", ""))
+                            .trim());
+        }
+        return roles == null
+                || roleSet(roles).equals(roleSet(config.getOrDefault("process.roles", "broker,controller")));
+    }
+
+    private static Set<String> roleSet(String list) {
+        return new TreeSet<>(List.of(list.trim().split("\\s*,\\s*")));
+    }
+
+    private int manage(String action, String noneFound, List<ProcessHandle> nodes)
             throws InterruptedException, CommandFailure {
         if (nodes.isEmpty()) {
-            print("no node runs from " + file);
+            print(noneFound);
             return action.equals("stop") ? 1 : NOT_RUNNING;
         }
         if (action.equals("stop")) {

@@ -6,6 +6,7 @@ import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewPartitions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
@@ -114,6 +115,14 @@ public final class TopicsCommand implements Callable<Integer> {
             description = "with --describe: only partitions with out-of-sync replicas")
     private boolean underReplicated;
 
+    @Option(
+            names = "--under-min-isr-partitions",
+            description = "with --describe: only partitions with fewer in-sync replicas than min.insync.replicas")
+    private boolean underMinIsr;
+
+    @Option(names = "--at-min-isr-partitions", description = "with --describe: only partitions with exactly that many")
+    private boolean atMinIsr;
+
     @Option(names = "--unavailable-partitions", description = "with --describe: only partitions without a leader")
     private boolean unavailable;
 
@@ -203,8 +212,13 @@ public final class TopicsCommand implements Callable<Integer> {
                         ? admin.describeTopics()
                         : admin.describeTopics(List.of(topic)))
                 .values().stream().filter(each -> shown.test(each.name())).toList();
-        if (underReplicated || unavailable) {
+        if (underReplicated || unavailable || underMinIsr || atMinIsr) {
             List<Row> rows = rows(topics);
+            if (underMinIsr || atMinIsr) {
+                Map<String, Integer> minIsrs = new TreeMap<>();
+                rows.removeIf(row -> !matchesMinIsr(
+                        row.partition(), minIsrs.computeIfAbsent(row.topic().name(), name -> minIsr(admin, name))));
+            }
             if (!rows.isEmpty()) {
                 output.print(
                         out(),
@@ -218,6 +232,21 @@ public final class TopicsCommand implements Callable<Integer> {
                 () -> table(rows(topics)),
                 () -> topics.stream().map(TopicsCommand::json).toList());
         return 0;
+    }
+
+    private static int minIsr(Admin admin, String topic) {
+        return admin.describeConfigs(new ConfigResource(ConfigResource.Type.TOPIC, topic)).stream()
+                .filter(entry -> entry.key().equals("min.insync.replicas"))
+                .mapToInt(entry -> Integer.parseInt(entry.value()))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** The replica count caps min.insync.replicas. */
+    private boolean matchesMinIsr(PartitionDescription partition, int minIsr) {
+        int spare =
+                partition.isr().size() - Math.min(minIsr, partition.replicas().size());
+        return (underMinIsr && spare < 0) || (atMinIsr && spare == 0);
     }
 
     private record Row(TopicDescription topic, PartitionDescription partition) {
