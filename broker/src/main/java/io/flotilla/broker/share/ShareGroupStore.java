@@ -137,11 +137,15 @@ final class ShareGroupStore {
         return partitions == null ? null : partitions.get(id);
     }
 
-    /** A state epoch that this offsets partition has never issued, not even to a deleted group. */
-    long nextEpoch() {
+    /**
+     * A state epoch that this offsets partition has never issued, not even to a deleted group.
+     *
+     * @param floor skips the epochs that a restore has forgotten, whose receipts would match new locks
+     */
+    long nextEpoch(long floor) {
         write(
                 GroupRecordKey.newBuilder().setShareEpoch(ShareEpochKey.getDefaultInstance()),
-                GroupRecordValue.newBuilder().setShareEpoch(lastEpoch + 1));
+                GroupRecordValue.newBuilder().setShareEpoch(Math.max(lastEpoch, floor) + 1));
         return lastEpoch;
     }
 

@@ -162,7 +162,9 @@ public final class ShareGroups {
             if (request.getLeaderEpoch() < stored.head.getLeaderEpoch()) {
                 return reject(ShareErrors.unloaded("leader epoch " + stored.head.getLeaderEpoch() + " has loaded it"));
             }
-            head = stored.head.toBuilder().setStateEpoch(store.nextEpoch()).setWriteNumber(0);
+            head = stored.head.toBuilder()
+                    .setStateEpoch(store.nextEpoch(image.firstEpochSinceRecovery()))
+                    .setWriteNumber(0);
         } else {
             Optional<FlotillaError> error = request.hasInitialOffset()
                     ? checkNew(group, List.of(id))
@@ -249,7 +251,7 @@ public final class ShareGroups {
         if (!contains(group)) {
             store.writeGroup(group, true);
         }
-        long epoch = store.nextEpoch();
+        long epoch = store.nextEpoch(image.firstEpochSinceRecovery());
         return ShareHead.newBuilder()
                 .setStateEpoch(epoch)
                 .setBaseEpoch(epoch)

@@ -1,5 +1,8 @@
 package io.flotilla.broker.transaction;
 
+import io.flotilla.model.id.TransactionalProducerIds;
+import io.flotilla.model.image.MetadataImage;
+
 /** A producer id in one epoch. */
 public record ProducerIdAndEpoch(long id, int epoch) {
     public static final ProducerIdAndEpoch NONE = new ProducerIdAndEpoch(-1, -1);
@@ -10,6 +13,14 @@ public record ProducerIdAndEpoch(long id, int epoch) {
     /** Whether the producer needs a new id before its next epoch. */
     public boolean isExhausted() {
         return epoch >= EPOCH_MAX;
+    }
+
+    /**
+     * How many metadata recoveries preceded the id's allocation; each advances producer ids as far as revisions. A
+     * restore from a backup forgets the later epochs of an earlier id, which clients may still hold.
+     */
+    public long generation() {
+        return MetadataImage.recoveriesBefore(TransactionalProducerIds.allocatedId(id));
     }
 
     @Override

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * finally {@link #release}. One thread.
  *
  * <p>An input that must wait for the markers of the id's previous transaction fails with CONCURRENT_TRANSACTIONS. A
- * {@code spareId} is an unused producer id of this partition, for a new transactional id or an exhausted epoch.
+ * {@code spareId} is an unused producer id of this partition, for a new transactional id, an exhausted epoch, or a
+ * producer id from before a metadata recovery.
  */
 public final class TransactionCore {
     /** Stands in for a spare producer id, unless {@link #needsProducerId}. */
@@ -111,7 +112,9 @@ public final class TransactionCore {
             return ids.reject(TransactionErrors.concurrent(id));
         }
         TransactionalIdState next = state;
-        if (bumps || state.producer().epoch() > ProducerIdAndEpoch.EPOCH_MAX) {
+        if (bumps
+                || state.producer().epoch() > ProducerIdAndEpoch.EPOCH_MAX
+                || isOfLaterGeneration(spareId, state.producer())) {
             next = state.withProducer(nextEpoch(state.producer(), spareId), expected);
         }
         if (next.isEpochFresh()) {
@@ -176,9 +179,14 @@ public final class TransactionCore {
     }
 
     private static ProducerIdAndEpoch nextEpoch(ProducerIdAndEpoch producer, long spareId) {
-        return producer.isExhausted()
+        return producer.isExhausted() || isOfLaterGeneration(spareId, producer)
                 ? new ProducerIdAndEpoch(spareId, 0)
                 : new ProducerIdAndEpoch(producer.id(), producer.epoch() + 1);
+    }
+
+    /** If so, the producer's next epoch may be in use, and the batches of its two users would count as duplicates. */
+    private static boolean isOfLaterGeneration(long spareId, ProducerIdAndEpoch producer) {
+        return spareId != NO_ID && new ProducerIdAndEpoch(spareId, 0).generation() > producer.generation();
     }
 
     // ---- transactions --------------------------------------------------------------------------------------------
@@ -450,6 +458,12 @@ public final class TransactionCore {
     public boolean needsProducerId(String id) {
         TransactionalIdState state = ids.get(id);
         return state == null || state.producer().isExhausted();
+    }
+
+    /** Whether the id's producer id is from an earlier {@link ProducerIdAndEpoch#generation}. */
+    public boolean predates(String id, long generation) {
+        TransactionalIdState state = ids.get(id);
+        return state != null && state.producer().generation() < generation;
     }
 
     /** Whether the id's previous transaction still needs markers. */

@@ -8,6 +8,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.id.TransactionalProducerIds;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.ArrayList;
@@ -52,6 +54,31 @@ class TransactionCoreTest {
         assertThat(end(first, true, true).value()).isEqualTo(second);
         assertThat(end(first, true, false).value()).isEqualTo(second);
         assertRejected(end(first, false, true), ErrorCode.INVALID_TXN_STATE);
+    }
+
+    @Test
+    void afterARestoreEveryNewEpochHasANewProducerId() {
+        spareId = TransactionalProducerIds.of(100, 0);
+        ProducerIdAndEpoch backedUp = init();
+        enlist(backedUp, ORDERS);
+        List<CoordinatorRecord> backup = List.copyOf(log);
+        spareId = TransactionalProducerIds.of(100 + MetadataImage.REVISIONS_PER_RECOVERY, 0);
+
+        ProducerIdAndEpoch afterCommit = end(backedUp, true, true).value();
+        assertThat(afterCommit.generation()).isEqualTo(1);
+        assertThat(markers.get(ID).transaction().producer()).isEqualTo(backedUp);
+        commitMarkers();
+        assertThat(init()).isEqualTo(new ProducerIdAndEpoch(afterCommit.id(), 1));
+
+        log.retainAll(backup);
+        failOver();
+        after(TIMEOUT_MS);
+        commitMarkers();
+        assertThat(apply(core.init(ID, TIMEOUT_MS, backedUp, spareId++, now()))
+                        .value()
+                        .generation())
+                .as("the producer whose transaction timed out")
+                .isEqualTo(1);
     }
 
     @Test

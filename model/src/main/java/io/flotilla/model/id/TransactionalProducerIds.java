@@ -18,6 +18,11 @@ public final class TransactionalProducerIds {
         return FIRST + allocatedId * PARTITIONS_MAX + partition;
     }
 
+    /** The id from the controller that {@link #of} was given. */
+    public static long allocatedId(long producerId) {
+        return Math.floorDiv(producerId - FIRST, PARTITIONS_MAX);
+    }
+
     public static boolean contains(long producerId) {
         return producerId >= FIRST;
     }

@@ -58,6 +58,11 @@ public record MetadataImage(
         return Math.floorDiv(revision, REVISIONS_PER_RECOVERY);
     }
 
+    /** An epoch above those in use before the last recovery, even in a history that a restore has discarded. */
+    public int firstEpochSinceRecovery() {
+        return Math.toIntExact(recoveriesBefore(revision) * EPOCHS_PER_RECOVERY);
+    }
+
     public boolean bootstrapped() {
         return !clusterId.isEmpty();
     }

@@ -57,7 +57,10 @@ final class KvStateMachine implements CoordinatorStateMachine {
                 .partitions()
                 .get(0)
                 .leaderEpoch();
-        if (!core.loaded(leaderEpoch, clock.nanos())) {
+        // A topic created after a restore starts at epoch 0 again, but clients may hold its predecessor's tokens.
+        int epoch = Math.max(
+                leaderEpoch, image.firstEpochSinceRecovery() + leaderEpoch % MetadataImage.EPOCHS_PER_RECOVERY);
+        if (!core.loaded(epoch, clock.nanos())) {
             LOG.error(
                     "possible data loss: the log of {} has no complete snapshot, so keys may be missing",
                     InternalTopics.KV);

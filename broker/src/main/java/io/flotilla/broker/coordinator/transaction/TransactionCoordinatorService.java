@@ -24,6 +24,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,9 @@ public final class TransactionCoordinatorService implements MetadataListener {
     private final Dependencies dependencies;
     private final TransactionOutcomes outcomes = new TransactionOutcomes();
 
+    /** The number of metadata recoveries; see {@link ProducerIdAndEpoch#generation}. */
+    private volatile long generation;
+
     /** @param producerIds allocates ids from the controller; cancel a result to stop waiting */
     public record Dependencies(
             MarkerSender markers, Supplier<CompletableFuture<Long>> producerIds, ControlLoop timers) {}
@@ -69,6 +73,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
 
     @Override
     public void onChange(MetadataChange change) {
+        generation = MetadataImage.recoveriesBefore(change.after().revision());
         runtime.onChange(change);
     }
 
@@ -105,7 +110,8 @@ public final class TransactionCoordinatorService implements MetadataListener {
     public void end(TransactionCore.End request, ResultCallback<ProducerIdAndEpoch> callback) {
         LongConsumer end =
                 spareId -> submitAfterMarkers(request.id(), (core, now) -> core.end(request, spareId, now), callback);
-        if (request.producer().isExhausted()) {
+        if (request.producer().isExhausted()
+                || (request.bumpEpoch() && request.producer().generation() < generation)) {
             withSpareId(request.id(), callback, end);
         } else {
             end.accept(TransactionCore.NO_ID);
@@ -174,7 +180,7 @@ public final class TransactionCoordinatorService implements MetadataListener {
 
     private void withSpareIdIfNeeded(String id, ResultCallback<?> callback, LongConsumer request) {
         withState(id, callback, (shard, state) -> {
-            if (state.core.needsProducerId(id)) {
+            if (state.core.needsProducerId(id) || state.core.predates(id, generation)) {
                 withSpareId(id, callback, request);
             } else {
                 request.accept(TransactionCore.NO_ID);

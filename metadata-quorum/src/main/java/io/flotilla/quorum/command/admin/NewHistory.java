@@ -42,7 +42,7 @@ public final class NewHistory {
     static PartitionState ofAddedPartition(MetadataImage image, PartitionState state) {
         return image.featureLevel() < FeatureRange.KAFKA_PARITY
                 ? state
-                : advanced(state, Math.toIntExact(MetadataImage.recoveriesBefore(image.revision()) * EPOCHS_SKIPPED));
+                : advanced(state, image.firstEpochSinceRecovery());
     }
 
     private static PartitionState advanced(PartitionState state, int epochs) {
