@@ -12,6 +12,7 @@ import io.flotilla.cli.console.ConsoleProducerCommand;
 import io.flotilla.cli.group.ConsumerGroupsCommand;
 import io.flotilla.cli.group.ShareGroupsCommand;
 import io.flotilla.cli.kv.KvCommand;
+import io.flotilla.cli.node.BackupCommand;
 import io.flotilla.cli.node.ConfigCommand;
 import io.flotilla.cli.node.DumpLogCommand;
 import io.flotilla.cli.node.ServerCommand;
@@ -73,6 +74,7 @@ import picocli.CommandLine.HelpCommand;
             ClusterCommand.class,
             ConfigCommand.class,
             StorageCommand.class,
+            BackupCommand.class,
             ServerCommand.class,
             RehearseCommand.class,
             HelpCommand.class,

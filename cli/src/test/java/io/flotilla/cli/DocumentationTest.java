@@ -56,6 +56,7 @@ class DocumentationTest {
                 "docs/develop/queues.md",
                 "docs/develop/transactions.md",
                 "docs/start/migrating-from-kafka.md",
+                "docs/operate/backup.md",
                 "docs/operate/monitoring.md",
                 "docs/operate/sizing.md"
             })

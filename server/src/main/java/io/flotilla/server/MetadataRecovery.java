@@ -1,7 +1,6 @@
 package io.flotilla.server;
 
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.quorum.command.AppliedDelta;
 import io.flotilla.quorum.command.ControllerState;
 import io.flotilla.quorum.command.DeltaListener;
 import io.flotilla.quorum.raft.config.Voter;
@@ -51,7 +50,7 @@ public final class MetadataRecovery {
      */
     public static Report inspect(Path directory) throws IOException {
         try (LostMajorityRecovery lost = LostMajorityRecovery.open(directory)) {
-            ControllerState state = new ControllerState(new NoOpListener());
+            ControllerState state = new ControllerState(DeltaListener.NONE);
             return report(lost.replay(state), state.image(), Optional.empty());
         }
     }
@@ -60,7 +59,7 @@ public final class MetadataRecovery {
     public static Report recover(Path directory) throws IOException {
         try (LostMajorityRecovery lost = LostMajorityRecovery.open(directory)) {
             Optional<Path> finished = lost.finishInterrupted();
-            ControllerState state = new ControllerState(new NoOpListener());
+            ControllerState state = new ControllerState(DeltaListener.NONE);
             Survivor survivor = lost.replay(state);
             if (finished.isPresent()) {
                 return report(survivor, state.image(), finished);
@@ -86,18 +85,5 @@ public final class MetadataRecovery {
                 image.brokers().all().size(),
                 survivor.isAlone(),
                 backup);
-    }
-
-    /** Recovery needs no notifications: the report reads the final image. */
-    private static final class NoOpListener implements DeltaListener {
-        @Override
-        public void applied(AppliedDelta applied) {
-            // Ignored.
-        }
-
-        @Override
-        public void loaded(MetadataImage image) {
-            // Ignored.
-        }
     }
 }

@@ -5,6 +5,7 @@ import io.flotilla.broker.rpc.ListenerOptions;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.server.backup.NodeDirectories;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.http.HttpLimits;
 import io.flotilla.server.http.HttpListener;
@@ -81,6 +82,11 @@ final class Node implements AutoCloseable {
                 config.broker() ? "broker" : "",
                 config.controller() ? (config.broker() ? " and controller" : "controller") : "");
         config.remarks().forEach(LOG::warn);
+        try {
+            new NodeDirectories(config).refuseUnfinishedRestore();
+        } catch (IOException e) {
+            throw new StartupException(ErrorMessages.describe(e), e);
+        }
         Clock clock = new SystemClock();
         InternalNetwork network = opened(new InternalNetwork());
         NodeThreads threads = opened(new NodeThreads(faultHandler));

@@ -4,6 +4,19 @@ import io.flotilla.model.image.MetadataImage;
 
 /** Observes committed metadata. Called on the apply thread, in order; must not block or throw. */
 public interface DeltaListener {
+    /** For tools, which read only the final image. */
+    DeltaListener NONE = new DeltaListener() {
+        @Override
+        public void applied(AppliedDelta applied) {
+            // Ignored.
+        }
+
+        @Override
+        public void loaded(MetadataImage image) {
+            // Ignored.
+        }
+    };
+
     /** The next revision was applied. */
     void applied(AppliedDelta applied);
 

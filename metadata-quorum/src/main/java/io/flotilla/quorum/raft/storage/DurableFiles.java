@@ -39,7 +39,7 @@ public final class DurableFiles {
     }
 
     /** Creates the directory and its missing parents, and makes their names durable. */
-    static void createDirectories(Path directory) throws IOException {
+    public static void createDirectories(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null && !Files.isDirectory(directory)) {
             createDirectories(parent);
@@ -48,7 +48,7 @@ public final class DurableFiles {
         }
     }
 
-    static void syncDirectory(Path directory) throws IOException {
+    public static void syncDirectory(Path directory) throws IOException {
         syncFile(directory);
     }
 

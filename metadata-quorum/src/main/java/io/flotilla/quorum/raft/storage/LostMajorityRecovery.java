@@ -17,6 +17,7 @@ import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,37 +140,61 @@ public final class LostMajorityRecovery implements AutoCloseable {
         StoredLog read = Objects.requireNonNull(log, "the log must be replayed first");
         Path staged = directory.resolve(STAGED);
         StoragePreflight.deleteRecursively(staged);
-        Path group = staged.resolve(quorumId.toString());
-        Path current = Files.createDirectories(group.resolve("current"));
-        Path machine = Files.createDirectories(group.resolve("sm"));
-        Path snapshot = machine.resolve("snapshot." + read.term() + "_" + read.index());
-        Path temporary = SnapshotFiles.temporary(snapshot);
-        SnapshotFiles.publish(temporary, snapshot, SnapshotFiles.write(temporary, state));
-        DurableFiles.replace(
-                current.resolve("raft-meta.conf"),
-                singleVoterConfiguration(read).toByteArray());
-        DurableFiles.replace(current.resolve("raft-meta"), "term=" + (read.termMax() + 1) + "\nvotedFor=\n");
-        DurableFiles.syncDirectory(group);
+        writeGroup(staged.resolve(quorumId.toString()), List.of(ownPeer(read)), state);
         DurableFiles.syncDirectory(staged);
+
         RecoveryMarker marker = new RecoveryMarker(quorumId, freeName());
         marker.write(directory);
         return finish(marker);
     }
 
-    /** Returns a configuration with only this node, at its previous endpoint. */
-    private LogEntryProto singleVoterConfiguration(StoredLog read) throws StorageRefusedException {
+    /**
+     * Formats an empty metadata directory for one voter of a new quorum. All voters must get the same state and voters.
+     * Call it after {@link #replay}.
+     */
+    public void formatVoter(Path target, NodeIdentity voter, List<Voter> voters, CapturedState state)
+            throws IOException {
+        List<RaftPeerProto> peers = voters.stream()
+                .map(each -> RaftPeer.newBuilder()
+                        .setId(Integer.toString(each.id()))
+                        .setAddress(each.address())
+                        .build()
+                        .getRaftPeerProto())
+                .toList();
+        Path raft = target.resolve(RAFT);
+        writeGroup(raft.resolve(voter.quorumId().toString()), peers, state);
+        DurableFiles.syncDirectory(raft);
+        MetaProperties.fresh(voter).asFormatted().write(target.resolve(RaftConfig.IDENTITY_FILE));
+    }
+
+    /** Writes Raft storage that has a snapshot at the last replayed entry, and no log. */
+    private void writeGroup(Path group, List<RaftPeerProto> peers, CapturedState state) throws IOException {
+        StoredLog read = Objects.requireNonNull(log, "the log must be replayed first");
+        Path current = Files.createDirectories(group.resolve("current"));
+        Path machine = Files.createDirectories(group.resolve("sm"));
+
+        Path snapshot = machine.resolve("snapshot." + read.term() + "_" + read.index());
+        Path temporary = SnapshotFiles.temporary(snapshot);
+        SnapshotFiles.publish(temporary, snapshot, SnapshotFiles.write(temporary, state));
+        LogEntryProto configuration = LogEntryProto.newBuilder()
+                .setTerm(read.term())
+                .setIndex(read.index())
+                .setConfigurationEntry(RaftConfigurationProto.newBuilder().addAllPeers(peers))
+                .build();
+        DurableFiles.replace(current.resolve("raft-meta.conf"), configuration.toByteArray());
+        DurableFiles.replace(current.resolve("raft-meta"), "term=" + (read.termMax() + 1) + "\nvotedFor=\n");
+        DurableFiles.syncDirectory(group);
+    }
+
+    /** Returns this node, at its previous endpoint. */
+    private RaftPeerProto ownPeer(StoredLog read) throws StorageRefusedException {
         String self = Integer.toString(meta.identity().nodeId());
-        RaftPeerProto peer = read.voters().stream()
+        return read.voters().stream()
                 .filter(voter -> voter.getId().toStringUtf8().equals(self))
                 .findFirst()
                 .orElseThrow(() -> new StorageRefusedException("Node " + self
                         + " is not among the voters in its own log, so it may lack committed entries. Choose one"
                         + " of the voters."));
-        return LogEntryProto.newBuilder()
-                .setTerm(read.term())
-                .setIndex(read.index())
-                .setConfigurationEntry(RaftConfigurationProto.newBuilder().addPeers(peer))
-                .build();
     }
 
     /** Every step is idempotent, so an interrupted recovery can run this again. */

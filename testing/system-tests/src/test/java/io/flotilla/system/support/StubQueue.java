@@ -48,7 +48,7 @@ public final class StubQueue implements AutoCloseable {
         this.deadLetterTopic = name + "-dead";
         this.channel = Grpc.newChannelBuilder(cluster.address(1), InsecureChannelCredentials.create())
                 .build();
-        this.stub = StreamServiceGrpc.newBlockingStub(channel);
+        this.stub = StreamServiceGrpc.newBlockingStub(channel).withWaitForReady();
         cluster.createTopic(new NewTopic(name, 1, 1));
         configure("errors.deadletterqueue.topic.name", deadLetterTopic);
     }

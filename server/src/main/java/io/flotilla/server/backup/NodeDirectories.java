@@ -1,0 +1,73 @@
+package io.flotilla.server.backup;
+
+import io.flotilla.server.config.NodeConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** A node's log and metadata directories, as absolute paths. One may be inside another. */
+public final class NodeDirectories {
+    static final String LOCK = ".lock";
+
+    /** Marks a directory from the start of a restore until all the node's directories are complete. */
+    static final String RESTORE_MARKER = "restore-in-progress";
+
+    /** The file of {@code storage format} is configuration, like server.properties. */
+    private static final Set<String> NOT_DATA = Set.of(LOCK, RESTORE_MARKER, "lost+found", "bootstrap.properties");
+
+    /** Empty on a controller-only node. */
+    final List<Path> logs;
+
+    /** Empty on a broker-only node. */
+    final Optional<Path> metadata;
+
+    public NodeDirectories(NodeConfig config) {
+        this.logs = config.broker()
+                ? config.storage().logDirs().stream()
+                        .map(NodeDirectories::absolute)
+                        .toList()
+                : List.of();
+        this.metadata =
+                config.controller() ? Optional.of(absolute(config.quorum().metadataDir())) : Optional.empty();
+    }
+
+    private static Path absolute(Path path) {
+        return path.toAbsolutePath().normalize();
+    }
+
+    List<Path> all() {
+        return Stream.concat(logs.stream(), metadata.stream()).toList();
+    }
+
+    /** The children of one directory that hold its data, without those that lead to another directory. */
+    List<Path> contents(Path directory) throws IOException {
+        return FileTrees.list(directory).stream()
+                .filter(child -> !NOT_DATA.contains(String.valueOf(child.getFileName())))
+                .filter(child -> all().stream().noneMatch(other -> other.startsWith(child)))
+                .toList();
+    }
+
+    /** Throws if the backup is inside a directory, where it would be copied or deleted with the data. */
+    void requireOutside(Path backup) throws IOException {
+        for (Path directory : all()) {
+            if (absolute(backup).startsWith(directory)) {
+                throw new IOException("the backup " + backup + " is inside the node's directory " + directory
+                        + "; keep it elsewhere");
+            }
+        }
+    }
+
+    /** Throws if a restore was interrupted: the node must not start on part of its data. */
+    public void refuseUnfinishedRestore() throws IOException {
+        for (Path directory : all()) {
+            if (Files.exists(directory.resolve(RESTORE_MARKER))) {
+                throw new IOException(
+                        "the restore of " + directory + " did not complete; run flotilla backup restore again");
+            }
+        }
+    }
+}

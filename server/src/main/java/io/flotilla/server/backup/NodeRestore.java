@@ -1,0 +1,200 @@
+package io.flotilla.server.backup;
+
+import com.google.common.collect.Iterables;
+import com.google.common.primitives.Longs;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.quorum.raft.storage.DurableFiles;
+import io.flotilla.quorum.raft.storage.StoragePreflight;
+import io.flotilla.server.config.NodeConfig;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.TreeMap;
+
+/**
+ * Fills the empty directories of one stopped node from a backup. Every refusal precedes the first change. After an
+ * interruption or a corrupt file, the node does not start until the restore has been repeated. One thread.
+ */
+public final class NodeRestore {
+    /** Each generation takes 2^20 of the 2^31 leader epochs. */
+    public static final int GENERATION_MAX = 1_000;
+
+    private static final int PROBE_TIMEOUT_MS = 1_000;
+
+    private final NodeConfig config;
+    private final NodeDirectories directories;
+    private final Path backup;
+    private final Path folder;
+
+    public NodeRestore(NodeConfig config, Path backup) {
+        this.config = config;
+        this.directories = new NodeDirectories(config);
+        this.backup = backup;
+        this.folder = ClusterBackup.folder(backup, config.nodeId());
+    }
+
+    /**
+     * Restores the logs of a broker whose cluster has kept running. If the broker has run since the backup, the
+     * controller treats them as lost (R6). The metadata is never restored: the voter would forget its votes and
+     * entries.
+     */
+    public void rejoin() throws IOException {
+        Manifest manifest = ClusterBackup.manifest(backup, config.nodeId());
+        checkCluster(manifest.clusterId());
+        if (!config.broker()) {
+            throw new IOException("node " + config.nodeId() + " has no logs to restore;"
+                    + " see \"Replace a voter that lost its disk\" in docs/operate/recovery.md");
+        }
+        checkLogDirs(manifest);
+        if (config.controller()
+                && !config.joinsQuorum()
+                && !StoragePreflight.isFormatted(config.quorum().metadataDir())) {
+            throw new IOException("voter " + config.nodeId()
+                    + " has lost its metadata, and must rejoin as a new voter:"
+                    + " run flotilla metadata-quorum remove-controller --controller-id "
+                    + config.nodeId()
+                    + ", replace controller.quorum.voters in its file with a RAFT listener, and repeat"
+                    + " this command (docs/operate/backup.md). If it is the only voter,"
+                    + " restore the whole cluster with --generation");
+        }
+        begin(directories.logs);
+        extractLogs(manifest);
+        finish(directories.logs);
+    }
+
+    /**
+     * Restores this node's part of a whole cluster. A node that is not in the backup gets no logs, and a controller
+     * that is not in controller.quorum.voters gets no metadata.
+     *
+     * @param generation the same on every node, and above any that the cluster has had
+     * @return whether the backup has this node
+     */
+    public boolean withCluster(int generation) throws IOException {
+        try (ClusterBackup cluster = ClusterBackup.open(backup)) {
+            checkCluster(cluster.clusterId());
+            checkGeneration(generation, cluster.generation());
+            Manifest manifest = cluster.nodes().get(config.nodeId());
+            if (manifest != null) {
+                checkLogDirs(manifest);
+            }
+            refuseRunningControllers();
+            begin(directories.all());
+            if (manifest != null) {
+                extractLogs(manifest);
+            }
+            if (config.controller() && !config.joinsQuorum()) {
+                List<Voter> voters = new TreeMap<>(config.quorum().voters())
+                        .entrySet().stream()
+                                .map(voter -> new Voter(
+                                        voter.getKey(),
+                                        voter.getValue().host(),
+                                        voter.getValue().port()))
+                                .toList();
+                cluster.formatVoter(directories.metadata.orElseThrow(), config.nodeId(), voters, generation);
+            }
+            if (Files.isWritable(folder)) {
+                DurableFiles.replace(usedGenerationFile(), generation + "\n");
+            }
+            finish(directories.all());
+            return manifest != null;
+        }
+    }
+
+    private Path usedGenerationFile() {
+        return folder.resolve("restored-generation");
+    }
+
+    private void checkCluster(String clusterId) throws IOException {
+        if (!clusterId.equals(config.clusterId())) {
+            throw new IOException(backup + " is a backup of cluster " + clusterId + ", but cluster.id is "
+                    + config.clusterId() + "; choose another backup, or correct cluster.id");
+        }
+    }
+
+    private void checkLogDirs(Manifest manifest) throws IOException {
+        if (manifest.logDirs() != directories.logs.size()) {
+            throw new IOException("node " + config.nodeId() + " had " + manifest.logDirs()
+                    + " log directories, but is configured with " + directories.logs.size()
+                    + "; give it the same process.roles and number of log.dirs");
+        }
+    }
+
+    /** A generation that is used twice allocates the same producer ids and epochs twice. */
+    private void checkGeneration(int generation, long ofBackup) throws IOException {
+        long used = ofBackup;
+        boolean interrupted = directories.all().stream().anyMatch(NodeRestore::isMarked);
+        if (Files.exists(usedGenerationFile())) {
+            Long restored =
+                    Longs.tryParse(Files.readString(usedGenerationFile()).strip());
+            if (restored == null) {
+                throw new IOException(usedGenerationFile() + " is corrupt; delete it");
+            }
+            used = interrupted && restored == generation ? used : Math.max(used, restored);
+        }
+        if (generation <= used || generation > GENERATION_MAX) {
+            throw new IOException("--generation is " + generation + ", but the cluster has had generation " + used
+                    + "; restore every node with the same number from " + (used + 1) + " to " + GENERATION_MAX);
+        }
+    }
+
+    /** Running voters would find the restored quorum, and stop in its favour. */
+    private void refuseRunningControllers() throws IOException {
+        for (Endpoint controller : Iterables.concat(
+                config.quorum().controllers(), config.quorum().voters().values())) {
+            if (isListening(controller)) {
+                throw new IOException("a controller is running at " + controller
+                        + "; stop all nodes to restore the whole cluster, or use --rejoin to restore only this node");
+            }
+        }
+    }
+
+    private static boolean isListening(Endpoint endpoint) {
+        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+            socket.connect(new InetSocketAddress(endpoint.host(), endpoint.port()), PROBE_TIMEOUT_MS);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static boolean isMarked(Path directory) {
+        return Files.exists(directory.resolve(NodeDirectories.RESTORE_MARKER));
+    }
+
+    /** Marks the directories, and deletes only what an interrupted restore has left in them. */
+    private void begin(List<Path> targets) throws IOException {
+        directories.requireOutside(backup);
+        for (Path directory : targets) {
+            List<Path> contents = directories.contents(directory);
+            if (!contents.isEmpty() && !isMarked(directory)) {
+                throw new IOException(directory + " is not empty: it holds "
+                        + contents.get(0).getFileName() + "; stop the node, and move the contents elsewhere");
+            }
+        }
+        for (Path directory : targets) {
+            DurableFiles.createDirectories(directory);
+            for (Path leftover : directories.contents(directory)) {
+                FileTrees.delete(leftover);
+            }
+            DurableFiles.replace(directory.resolve(NodeDirectories.RESTORE_MARKER), "");
+        }
+    }
+
+    private void extractLogs(Manifest manifest) throws IOException {
+        for (int i = 0; i < manifest.logDirs(); i++) {
+            FileTrees.extract(folder, manifest, Manifest.logFolder(i), directories.logs.get(i));
+        }
+    }
+
+    private static void finish(List<Path> targets) throws IOException {
+        for (Path directory : targets) {
+            Files.delete(directory.resolve(NodeDirectories.RESTORE_MARKER));
+            DurableFiles.syncDirectory(directory);
+        }
+    }
+}

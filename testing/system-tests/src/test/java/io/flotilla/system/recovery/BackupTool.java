@@ -1,0 +1,79 @@
+package io.flotilla.system.recovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.flotilla.cli.Main;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.InProcessCluster;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Runs {@code flotilla backup} in this JVM on the nodes of a cluster. */
+final class BackupTool {
+    private final InProcessCluster cluster;
+
+    /** The controllers whose file has a RAFT listener in place of controller.quorum.voters. */
+    private final Set<Integer> joining = new TreeSet<>();
+
+    BackupTool(InProcessCluster cluster) {
+        this.cluster = cluster;
+    }
+
+    Command create(int id, Path backup) throws IOException {
+        return run("create", "--config", file(id), "--to", backup.toString());
+    }
+
+    Command restore(int id, Path backup, String... options) throws IOException {
+        Stream<String> common = Stream.of("restore", "--config", file(id), "--from", backup.toString());
+        return run(Stream.concat(common, Stream.of(options)).toArray(String[]::new));
+    }
+
+    static Command run(String... args) {
+        StringWriter output = new StringWriter();
+        int code = Main.commandLine()
+                .setOut(new PrintWriter(output))
+                .setErr(new PrintWriter(output))
+                .execute(Stream.concat(Stream.of("backup"), Stream.of(args)).toArray(String[]::new));
+        return new Command(code, output.toString());
+    }
+
+    static String succeeds(Command command) {
+        assertThat(command.code()).as(command.output()).isZero();
+        return command.output();
+    }
+
+    static String fails(Command command) {
+        assertThat(command.code()).as(command.output()).isEqualTo(1);
+        return command.output();
+    }
+
+    void loseDisk(int id) throws IOException {
+        MoreFiles.deleteRecursively(cluster.data(id), RecursiveDeleteOption.ALLOW_INSECURE);
+    }
+
+    void configureToJoin(int id) {
+        joining.add(id);
+        cluster.put(id, InProcessCluster.newNode(properties(id)));
+    }
+
+    private Map<String, String> properties(int id) {
+        return cluster.layout().properties(id, cluster.home(id), joining.contains(id));
+    }
+
+    private String file(int id) throws IOException {
+        Path file = Files.createDirectories(cluster.home(id)).resolve("server.properties");
+        return Files.write(
+                        file,
+                        properties(id).entrySet().stream().map(Object::toString).toList())
+                .toString();
+    }
+}
