@@ -30,9 +30,11 @@ import io.flotilla.proto.v1.ExplainPartitionRequest;
 import io.flotilla.proto.v1.ListPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeResponse;
+import io.flotilla.proto.v1.RebalanceRequest;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.proto.v1.TopicToDelete;
+import io.flotilla.proto.v1.UnregisterBrokerRequest;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import java.util.Collection;
@@ -255,6 +257,34 @@ public final class Admin implements AutoCloseable {
                         .build());
         observeRevision(response.getRevision());
         return response.getResultsList().stream().map(OperationMessages::result).toList();
+    }
+
+    /**
+     * Makes the controller balance replicas and leaders, and returns at once. Needs feature level 13.
+     *
+     * @param drain the brokers to cordon and to move all replicas off; may be empty
+     */
+    public void rebalance(Collection<Integer> drain) {
+        observeRevision(calls.rebalance(RebalanceRequest.newBuilder()
+                        .addAllDrainBrokerIds(drain)
+                        .setRequestId(requestId())
+                        .build())
+                .getRevision());
+    }
+
+    /**
+     * Removes a broker from the cluster. Drain it first, or its partitions stay under-replicated. Needs feature level
+     * 13.
+     *
+     * @throws FlotillaException BROKER_ID_NOT_REGISTERED, or POLICY_VIOLATION if it has a partition's last complete
+     *     replica
+     */
+    public void unregisterBroker(int brokerId) {
+        observeRevision(calls.unregisterBroker(UnregisterBrokerRequest.newBuilder()
+                        .setBrokerId(brokerId)
+                        .setRequestId(requestId())
+                        .build())
+                .getRevision());
     }
 
     /** Returns all ongoing reassignments, sorted by topic and partition. */

@@ -64,6 +64,7 @@ public final class Broker {
      * @param probes one per log directory, polled by the caller
      * @param mover moves logs between directories
      * @param onFatal receives the reason why the process must exit
+     * @param onUnregistered receives the reason why this broker no longer serves, although nothing has failed
      */
     public Broker(
             BrokerContext base,
@@ -71,7 +72,8 @@ public final class Broker {
             List<DiskProbe> probes,
             Executor mover,
             GroupSettings groupSettings,
-            Consumer<String> onFatal) {
+            Consumer<String> onFatal,
+            Consumer<String> onUnregistered) {
         this.base = base;
         NodeConfig config = base.config;
         StreamLimits rpc = StreamLimits.defaults();
@@ -110,7 +112,11 @@ public final class Broker {
                 LifecycleSettings.of(
                         config.replication().heartbeatIntervalMs(),
                         config.replication().sessionTimeoutMs()),
-                reason -> onRejected(config.nodeId(), reason, logs, onFatal));
+                reason -> onRejected(
+                        config.nodeId(),
+                        reason,
+                        logs,
+                        reason.code() == ErrorCode.BROKER_ID_NOT_REGISTERED ? onUnregistered : onFatal));
         base.incarnation.attach(lifecycle);
         this.follower = new MetadataFollower(
                 base.ports.metadataLoop(),

@@ -116,7 +116,10 @@ final class BrokerRole implements AutoCloseable {
                 directories.probes(),
                 directories.mover(),
                 GroupEngine.settings(config.groups()),
-                faultHandler::stop);
+                faultHandler::stop,
+                base.config.controller()
+                        ? reason -> LOG.warn("This node stays up as a controller: {}", reason)
+                        : faultHandler::removed);
         this.network =
                 new ClientNetwork(config.network(), base.budget, base.ports.readers(), base.clock, base.security);
         for (PartitionLoop loop : broker.partitionLoops()) {

@@ -73,9 +73,9 @@ final class StaticConfigs implements MetadataListener {
     private List<String> warnings(MetadataImage image) {
         List<String> warnings = new ArrayList<>();
         configs.forEach((key, value) -> {
-            String effective = image.brokerConfigs()
-                    .value(BrokerConfigsImage.ALL, BrokerConfigKey.named(key).orElseThrow());
-            if (image.featureLevel() < FeatureRange.CLUSTER_DEFAULTS) {
+            BrokerConfigKey known = BrokerConfigKey.named(key).orElseThrow();
+            String effective = image.brokerConfigs().value(BrokerConfigsImage.ALL, known);
+            if (image.featureLevel() < Math.max(FeatureRange.CLUSTER_DEFAULTS, known.featureLevel())) {
                 warnings.add(key + "=" + value + " may not be in effect at feature level " + image.featureLevel()
                         + "; upgrade every node, then run 'flotilla features --upgrade'");
             } else if (!effective.equals(value)) {

@@ -306,7 +306,7 @@ public final class BrokerLifecycle {
     private void handleResponse(HeartbeatResult result) {
         if (result.error().isPresent()) {
             FlotillaError error = result.error().get();
-            if (error.code() == ErrorCode.STALE_BROKER_EPOCH) {
+            if (error.code() == ErrorCode.STALE_BROKER_EPOCH || error.code() == ErrorCode.BROKER_ID_NOT_REGISTERED) {
                 fatal(error);
             } else {
                 LOG.debug("The controller rejected a heartbeat: {}", error);

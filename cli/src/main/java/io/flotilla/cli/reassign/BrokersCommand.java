@@ -1,20 +1,15 @@
 package io.flotilla.cli.reassign;
 
 import io.flotilla.cli.common.ClusterOptions;
+import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription.BrokerDescription;
-import io.flotilla.client.ConfigChange;
-import io.flotilla.client.ConfigResource;
-import io.flotilla.client.OperationResult;
-import io.flotilla.client.TopicPartition;
-import io.flotilla.model.image.BrokerConfigKey;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -24,10 +19,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Describes, cordons and drains brokers. */
+/** Describes brokers, and runs the {@link BrokerOperations}. */
 @Command(
         name = "brokers",
-        description = "Describe, cordon, uncordon or drain brokers.",
+        description = "Describe, rebalance, cordon, drain or decommission brokers.",
         mixinStandardHelpOptions = true)
 public final class BrokersCommand implements Callable<Integer> {
     @Spec
@@ -55,64 +50,60 @@ public final class BrokersCommand implements Callable<Integer> {
 
         @Option(names = "--drain", paramLabel = "ID", description = "cordon the broker and reassign all its replicas")
         private @Nullable Integer drain;
+
+        @Option(
+                names = "--decommission",
+                paramLabel = "ID",
+                description = "drain the broker, running or not, and remove it from the cluster and the quorum")
+        private @Nullable Integer decommission;
+
+        @Option(
+                names = "--rebalance",
+                description = "even out the replicas and leaders of the brokers, with few rack-aware moves")
+        private boolean rebalance;
     }
 
     @Option(
             names = "--throttle",
             paramLabel = "BYTES/S",
-            description = "with --drain: limit on each broker's total fetch rate for new replicas")
+            description =
+                    "with --drain, --decommission or --rebalance: limit on each broker's total fetch rate for new replicas")
     private @Nullable Long throttle;
+
+    @Option(
+            names = "--max-moves",
+            paramLabel = "N",
+            defaultValue = "200",
+            description = "with --rebalance: partitions that move at a time, 1 to 10000; default: ${DEFAULT-VALUE}")
+    private int movesMax;
+
+    @Option(
+            names = "--dry-run",
+            description = "with --drain, --decommission or --rebalance: print the plan, and change nothing")
+    private boolean dryRun;
 
     @Override
     public Integer call() throws Exception {
+        if (movesMax < 1 || movesMax > 10_000) {
+            throw new CommandFailure("--max-moves " + movesMax + ": must be 1 to 10000");
+        } else if (throttle != null && throttle < 1) {
+            throw new CommandFailure("--throttle " + throttle + ": must be at least 1");
+        } else if (dryRun && (action.cordon != null || action.uncordon != null)) {
+            throw new CommandFailure("--dry-run needs --drain, --decommission or --rebalance");
+        }
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            var operations = new BrokerOperations(admin, out(), throttle, dryRun);
             if (action.cordon != null) {
-                return cordon(admin, action.cordon, true);
+                return operations.cordon(action.cordon, true);
             } else if (action.uncordon != null) {
-                return cordon(admin, action.uncordon, false);
+                return operations.cordon(action.uncordon, false);
             } else if (action.drain != null) {
-                return drain(admin, action.drain);
+                return operations.drain(action.drain);
+            } else if (action.decommission != null) {
+                return operations.decommission(action.decommission);
             }
-            return describe(admin);
+            return action.rebalance ? operations.rebalance(movesMax) : describe(admin);
         }
-    }
-
-    private int cordon(Admin admin, int broker, boolean now) {
-        String key = BrokerConfigKey.CORDONED_LOG_DIRS.key();
-        ConfigChange change = now ? ConfigChange.set(key, BrokerConfigKey.ALL_DIRECTORIES) : ConfigChange.delete(key);
-        admin.alterConfigs(Map.of(ConfigResource.broker(broker), List.of(change)))
-                .forEach(OperationResult::orThrow);
-        out().println("broker " + broker
-                + (now ? " is cordoned: it gets no new replicas" : " is uncordoned: it can get new replicas"));
-        out().flush();
-        return 0;
-    }
-
-    private int drain(Admin admin, int broker) throws Exception {
-        cordon(admin, broker, true);
-        Map<Integer, String> racks = new TreeMap<>();
-        for (BrokerDescription other : admin.describeCluster().brokers()) {
-            if (other.id() != broker && !other.fenced() && !other.shuttingDown() && !other.cordoned()) {
-                racks.put(other.id(), other.rack());
-            }
-        }
-        Map<TopicPartition, List<Integer>> present = CurrentReplicas.of(admin.describeTopics());
-        Map<TopicPartition, List<Integer>> wanted =
-                CurrentReplicas.afterMoves(present, admin.listPartitionReassignments());
-        Map<TopicPartition, List<Integer>> plan = new ReplicaPlan(racks).drain(broker, wanted);
-        // Reassignments that an earlier drain started are awaited, not submitted again.
-        wanted.keySet()
-                .removeIf(partition ->
-                        present.getOrDefault(partition, List.of()).stream().noneMatch(replica -> replica == broker));
-        wanted.putAll(plan);
-        if (wanted.isEmpty()) {
-            out().println("broker " + broker + " has no replicas");
-            out().flush();
-            return 0;
-        }
-        int rejected = plan.isEmpty() ? 0 : new ReassignmentRun(admin, plan, out()).execute(throttle);
-        ReassignmentRun all = new ReassignmentRun(admin, wanted, out());
-        return rejected != 0 ? rejected : Math.max(all.await(), throttle == null ? 0 : all.verify(false));
     }
 
     /** A broker with its replica and leader counts. */

@@ -15,6 +15,7 @@ import io.flotilla.model.image.BrokerConfigKey;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -39,6 +40,30 @@ final class ReassignmentRun {
 
     /** Starts the reassignments. Returns 1 if any is rejected. */
     int execute(@Nullable Long throttle) throws JsonProcessingException {
+        prepare(throttle, "--verify removes the throttle");
+        int rejected = alter(targets);
+        out.println("started reassigning " + (targets.size() - rejected) + " of " + targets.size() + " partitions");
+        out.flush();
+        return rejected == 0 ? 0 : 1;
+    }
+
+    /**
+     * Starts reassignments as earlier ones complete, waits for all, and removes the throttle. Returns 1 if any is
+     * rejected, changed or cancelled.
+     *
+     * @param unstarted the part of the plan that is not in progress yet
+     */
+    int runToCompletion(Map<TopicPartition, List<Integer>> unstarted, @Nullable Long throttle, int movesMax)
+            throws JsonProcessingException {
+        prepare(throttle, "the throttle is removed once all have moved");
+        int status = await(new TreeMap<>(unstarted), movesMax);
+        if (throttle != null) {
+            removeThrottles(progress());
+        }
+        return status;
+    }
+
+    private void prepare(@Nullable Long throttle, String removal) throws JsonProcessingException {
         Map<TopicPartition, List<Integer>> present =
                 CurrentReplicas.beforeMoves(CurrentReplicas.of(topics()), admin.listPartitionReassignments());
         present.keySet().retainAll(targets.keySet());
@@ -49,13 +74,8 @@ final class ReassignmentRun {
             Set<Integer> brokers = new TreeSet<>(); // every broker that may receive a replica
             targets.values().forEach(brokers::addAll);
             limit(brokers, ConfigChange.set(RATE, Long.toString(throttle)));
-            out.println("new replicas fetch at most " + throttle
-                    + " bytes/s on each broker; --verify removes the throttle");
+            out.println("new replicas fetch at most " + throttle + " bytes/s on each broker; " + removal);
         }
-        int rejected = alter(targets);
-        out.println("started reassigning " + (targets.size() - rejected) + " of " + targets.size() + " partitions");
-        out.flush();
-        return rejected == 0 ? 0 : 1;
     }
 
     /** Prints the progress and removes throttles that are no longer needed. Returns 0 if all partitions are done. */
@@ -79,8 +99,23 @@ final class ReassignmentRun {
      * Waits for completion, printing progress every two seconds. Returns 1 if a reassignment was changed or cancelled.
      */
     int await() {
+        return await(new TreeMap<>(), 0);
+    }
+
+    private int await(NavigableMap<TopicPartition, List<Integer>> unstarted, int movesMax) {
         ReassignmentProgress now = progress();
-        while (now.moving() > 0) {
+        while (now.moving() > 0 || !unstarted.isEmpty()) {
+            Map<TopicPartition, List<Integer>> batch = new TreeMap<>();
+            for (int moving = now.moving(); moving < movesMax && !unstarted.isEmpty(); moving++) {
+                Map.Entry<TopicPartition, List<Integer>> next = unstarted.pollFirstEntry();
+                batch.put(next.getKey(), next.getValue());
+            }
+            if (alter(batch) > 0) {
+                unstarted.clear();
+            } else if (!batch.isEmpty()) {
+                out.println("started reassigning " + batch.size() + " of " + targets.size() + " partitions");
+            }
+
             out.println(now.done() + " of " + targets.size() + " partitions have moved");
             out.flush();
             try {
@@ -99,7 +134,7 @@ final class ReassignmentRun {
                 offTarget.isEmpty()
                         ? "all " + targets.size() + " partitions have moved"
                         : offTarget.size() + " of " + targets.size() + " partitions do not match the target assignment:"
-                                + " their reassignments were cancelled or changed");
+                                + " their reassignments were rejected, cancelled or changed");
         out.flush();
         return offTarget.isEmpty() ? 0 : 1;
     }

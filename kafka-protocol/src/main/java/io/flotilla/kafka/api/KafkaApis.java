@@ -116,7 +116,7 @@ public final class KafkaApis {
                 admin(request, new TopicPartitionsHandler(context, request, caller)::handle);
             case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS, LIST_CONFIG_RESOURCES ->
                 admin(request, new ConfigsHandler(context, request, caller)::handle);
-            case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS ->
+            case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS, UNREGISTER_BROKER ->
                 admin(request, new ReplicasHandler(context, request, caller)::handle);
             case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS ->
                 admin(request, new LogDirsHandler(context, request, caller)::handle);

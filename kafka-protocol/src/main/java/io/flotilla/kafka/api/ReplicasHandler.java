@@ -19,6 +19,7 @@ import io.flotilla.proto.v1.ListPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.OngoingReassignment;
 import io.flotilla.proto.v1.PartitionReassignment;
 import io.flotilla.proto.v1.PartitionReassignmentResult;
+import io.flotilla.proto.v1.UnregisterBrokerRequest;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -43,17 +44,31 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingPartitionReassignment;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingTopicReassignment;
+import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.UnregisterBrokerResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.ApiError;
 import org.jspecify.annotations.Nullable;
 
-/** Handles leader elections and partition reassignments. Each partition succeeds or fails independently. */
+/**
+ * Handles leader elections, partition reassignments and the removal of brokers. Each partition succeeds or fails
+ * independently.
+ */
 record ReplicasHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
             case ELECT_LEADERS -> elect(request.body(ElectLeadersRequestData.class));
             case ALTER_PARTITION_REASSIGNMENTS -> reassign(request.body(AlterPartitionReassignmentsRequestData.class));
             case LIST_PARTITION_REASSIGNMENTS -> list(request.body(ListPartitionReassignmentsRequestData.class));
+            case UNREGISTER_BROKER ->
+                context.admin()
+                        .unregisterBroker(
+                                UnregisterBrokerRequest.newBuilder()
+                                        .setBrokerId(request.body(UnregisterBrokerRequestData.class)
+                                                .brokerId())
+                                        .build(),
+                                caller)
+                        .thenApply(done -> new UnregisterBrokerResponseData());
             default -> throw request.noHandler();
         };
     }

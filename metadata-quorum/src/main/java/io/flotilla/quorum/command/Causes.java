@@ -31,6 +31,8 @@ final class Causes {
             case ADMINISTER ->
                 principal(command) + " " + describe(command.getAdminister().getOperationCase());
             case BALANCE_LEADERS -> "the active controller ran a preferred leader election";
+            case MOVE_REPLICAS ->
+                "the active controller moved it: " + command.getMoveReplicas().getReason();
             case REPLACE_LEADERS -> command.getReplaceLeaders().getReason();
             default -> "a command of type " + command.getCommandCase();
         };
@@ -55,6 +57,8 @@ final class Causes {
             case UPDATE_FEATURES -> "changed the feature level";
             case ALTER_SECURITY -> "changed ACLs, users or quotas";
             case GROW_OFFSETS_TOPIC -> "raised the offsets topic to the default replication factor";
+            case REBALANCE -> "requested a rebalance";
+            case UNREGISTER_BROKER -> "unregistered one of its brokers";
             case OPERATION_NOT_SET -> "requested an unknown operation";
         };
     }

@@ -10,6 +10,7 @@ import io.flotilla.quorum.command.admin.BalanceLeaders;
 import io.flotilla.quorum.command.admin.BrokerConfigs;
 import io.flotilla.quorum.command.admin.CreateTopics;
 import io.flotilla.quorum.command.admin.DeleteTopics;
+import io.flotilla.quorum.command.admin.MoveReplicas;
 import io.flotilla.quorum.command.broker.AllocateProducerIds;
 import io.flotilla.quorum.command.broker.AlterPartition;
 import io.flotilla.quorum.command.broker.BeginShutdown;
@@ -65,6 +66,7 @@ public final class Decisions {
             case SET_STATIC_CONFIGS -> BrokerConfigs.setStatic(image, command.getSetStaticConfigs());
             case ADMINISTER -> Administration.decide(image, command.getAdminister(), command.getSeed());
             case BALANCE_LEADERS -> BalanceLeaders.decide(image, command.getBalanceLeaders());
+            case MOVE_REPLICAS -> MoveReplicas.decide(image, command.getMoveReplicas());
             case REPLACE_LEADERS -> ReplaceLeaders.decide(image, command.getReplaceLeaders());
             case NOOP, COMPARE_IMAGES -> Decision.nothing();
             case COMMAND_NOT_SET ->

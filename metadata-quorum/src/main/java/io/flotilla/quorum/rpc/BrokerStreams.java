@@ -16,6 +16,7 @@ import io.flotilla.proto.internal.v1.HeartbeatResponse;
 import io.flotilla.proto.internal.v1.LostReplica;
 import io.flotilla.proto.internal.v1.ReportLostReplicasCommand;
 import io.flotilla.proto.internal.v1.UnfenceBrokerCommand;
+import io.flotilla.quorum.command.decision.BrokerMark;
 import io.flotilla.quorum.feed.CommittedMetadata;
 import io.flotilla.quorum.liveness.BrokerSessions;
 import java.util.List;
@@ -81,7 +82,10 @@ final class BrokerStreams {
         }
     }
 
-    /** Responds with STALE_BROKER_EPOCH, or with NOT_CONTROLLER if the epoch is newer than this node's metadata. */
+    /**
+     * Responds with STALE_BROKER_EPOCH or BROKER_ID_NOT_REGISTERED, or with NOT_CONTROLLER if the epoch is newer than
+     * this node's metadata.
+     */
     void rejectUnknownEpoch(HeartbeatCall call, HeartbeatRequest request) {
         MetadataImage image = metadata.image();
         if (request.getBrokerEpoch() > image.revision()) {
@@ -91,6 +95,8 @@ final class BrokerStreams {
                             + image.revision() + ", so another controller is active"));
             return;
         }
+        boolean unregistered =
+                BrokerMark.UNREGISTERED.of(image, request.getBrokerId()).isPresent();
         String known = image.brokers()
                 .broker(request.getBrokerId())
                 .map(broker -> "registered with epoch " + broker.epoch())
@@ -98,10 +104,17 @@ final class BrokerStreams {
         call.respond(HeartbeatResponse.newBuilder()
                 .setFenced(true)
                 .setRevision(image.revision())
-                .setError(Errors.toMessage(FlotillaError.notApplied(
-                        ErrorCode.STALE_BROKER_EPOCH,
-                        "broker " + request.getBrokerId() + " is " + known + ", not with epoch "
-                                + request.getBrokerEpoch() + "; a newer incarnation has replaced this process")))
+                .setError(Errors.toMessage(
+                        unregistered
+                                ? FlotillaError.notApplied(
+                                        ErrorCode.BROKER_ID_NOT_REGISTERED,
+                                        "broker " + request.getBrokerId()
+                                                + " was unregistered; it joins the cluster again if it is restarted")
+                                : FlotillaError.notApplied(
+                                        ErrorCode.STALE_BROKER_EPOCH,
+                                        "broker " + request.getBrokerId() + " is " + known + ", not with epoch "
+                                                + request.getBrokerEpoch()
+                                                + "; a newer incarnation has replaced this process")))
                 .build());
     }
 

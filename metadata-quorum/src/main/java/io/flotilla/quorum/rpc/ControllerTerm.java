@@ -11,9 +11,11 @@ import io.flotilla.proto.internal.v1.BrokerToFence;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.FenceBrokersCommand;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
+import io.flotilla.proto.internal.v1.MoveReplicasCommand;
 import io.flotilla.proto.internal.v1.ReplaceLeadersCommand;
 import io.flotilla.proto.internal.v1.SetStaticConfigsCommand;
 import io.flotilla.quorum.command.ImageDigest;
+import io.flotilla.quorum.command.admin.AutoBalancer;
 import io.flotilla.quorum.command.admin.BalanceLeaders;
 import io.flotilla.quorum.command.broker.DegradedBrokers;
 import io.flotilla.quorum.liveness.BrokerSessions;
@@ -37,6 +39,8 @@ final class ControllerTerm {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerTerm.class);
     private static final long NANOS_PER_MS = 1_000_000;
     private static final long RETRY_NANOS = 200 * NANOS_PER_MS;
+    private static final long MOVE_NANOS = 1_000 * NANOS_PER_MS;
+    private static final String MOVES = "the automatic balancing";
 
     /** Ticks come about every 20 ms; a longer gap than this is a pause of the process. */
     private static final long TICK_NANOS_MAX = 250 * NANOS_PER_MS;
@@ -50,7 +54,9 @@ final class ControllerTerm {
     /** The purposes of the commands in flight, so that none is submitted twice concurrently. */
     private final Set<String> inProgress = new TreeSet<>();
 
+    private final AutoBalancer balancer = new AutoBalancer();
     private long bootstrapAtNanos;
+    private long moveAtNanos;
     private long publishAtNanos;
     private long tickedAtNanos;
     private long balanceAtNanos;
@@ -69,6 +75,7 @@ final class ControllerTerm {
         this.publishAtNanos = bootstrapAtNanos;
         this.tickedAtNanos = bootstrapAtNanos;
         this.healthCheckAtNanos = bootstrapAtNanos;
+        this.moveAtNanos = bootstrapAtNanos;
         this.balanceAtNanos = bootstrapAtNanos + balanceNanos();
         this.reachability = reachability;
         reachability.brokers(image().brokers().byId().keySet(), tickedAtNanos);
@@ -94,6 +101,10 @@ final class ControllerTerm {
         if (!checkReachability(now)) {
             return;
         }
+        if (now - moveAtNanos >= 0 && !inProgress.contains(MOVES)) {
+            moveAtNanos = now + MOVE_NANOS;
+            balancer.next(image(), now).ifPresent(this::move);
+        }
         FenceBrokersCommand.Builder fence = FenceBrokersCommand.newBuilder();
         if (now - healthCheckAtNanos >= 0) {
             healthCheckAtNanos = now + settings.liveness().repeatNanos();
@@ -114,6 +125,18 @@ final class ControllerTerm {
         if (fence.getBrokersCount() > 0) {
             fence(fence);
         }
+    }
+
+    private void move(Command.Builder command) {
+        MoveReplicasCommand step = command.getMoveReplicas();
+        if (step.getMovesCount() > 0) {
+            LOG.info("Reassigning {} partitions: {}", step.getMovesCount(), step.getReason());
+        } else if (command.hasMoveReplicas()) {
+            LOG.info("The rebalance is complete. Its cause: {}", step.getReason());
+        } else if (!new DegradedBrokers(image(), streams.health()).isEmpty()) {
+            return; // the election could undo a failover
+        }
+        submit(MOVES, command);
     }
 
     private void replaceLeaders(int broker, ReplaceLeadersCommand command) {

@@ -15,7 +15,7 @@ final class DeferrableCommands {
     static boolean canWait(Command command) {
         return switch (command.getCommandCase()) {
             case ADMINISTER -> canWait(command.getAdminister());
-            case CREATE_TOPICS, ALTER_TOPIC_CONFIGS -> true;
+            case CREATE_TOPICS, ALTER_TOPIC_CONFIGS, MOVE_REPLICAS -> true;
             case BOOTSTRAP,
                     REGISTER_BROKER,
                     FENCE_BROKERS,
@@ -40,7 +40,7 @@ final class DeferrableCommands {
      */
     private static boolean canWait(AdministrativeOperation operation) {
         return switch (operation.getOperationCase()) {
-            case CREATE_PARTITIONS, GROW_OFFSETS_TOPIC -> true;
+            case CREATE_PARTITIONS, GROW_OFFSETS_TOPIC, REBALANCE -> true;
             case ALTER_PARTITION_REASSIGNMENTS ->
                 operation.getAlterPartitionReassignments().getReassignmentsList().stream()
                         .anyMatch(move -> move.getTargetCount() > 0);
@@ -49,7 +49,7 @@ final class DeferrableCommands {
                         .flatMap(alteration -> alteration.getChangesList().stream())
                         .anyMatch(ConfigChange::hasValue);
             // Even additions may revoke access, as a DENY ACL or a new password does, so security changes cannot wait.
-            case ALTER_SECURITY, ELECT_LEADERS, UPDATE_FEATURES, OPERATION_NOT_SET -> false;
+            case ALTER_SECURITY, ELECT_LEADERS, UPDATE_FEATURES, UNREGISTER_BROKER, OPERATION_NOT_SET -> false;
         };
     }
 }

@@ -128,6 +128,7 @@ class IdempotenceTest {
             case SET_STATIC_CONFIGS -> setStaticConfigs();
             case REPLACE_LEADERS -> cluster.replaceLeader(topic, 2);
             case BALANCE_LEADERS -> balance();
+            case MOVE_REPLICAS -> moveReplicas();
             case COMMAND_NOT_SET -> throw new AssertionError("not a command");
         };
     }
@@ -180,8 +181,20 @@ class IdempotenceTest {
                 cluster.topic("__consumer_offsets", Map.of(), 1);
                 yield Operations.growOffsetsTopic();
             }
+            case REBALANCE -> Operations.rebalance();
+            case UNREGISTER_BROKER -> Operations.unregister(3);
             case OPERATION_NOT_SET -> throw new AssertionError("not an operation");
         };
+    }
+
+    private Command.Builder moveReplicas() {
+        Command.Builder command = Command.newBuilder();
+        command.getMoveReplicasBuilder()
+                .addMovesBuilder()
+                .setTopicId(Ids.bytes(topic))
+                .addAllPlannedFrom(List.of(1, 2, 3))
+                .addAllTarget(List.of(2, 1, 3));
+        return command;
     }
 
     private Command.Builder balance() {

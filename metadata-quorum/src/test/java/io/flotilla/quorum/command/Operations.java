@@ -25,7 +25,9 @@ import io.flotilla.proto.v1.ElectionType;
 import io.flotilla.proto.v1.Error;
 import io.flotilla.proto.v1.NewPartitions;
 import io.flotilla.proto.v1.PartitionReassignment;
+import io.flotilla.proto.v1.RebalanceRequest;
 import io.flotilla.proto.v1.TopicPartitions;
+import io.flotilla.proto.v1.UnregisterBrokerRequest;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -126,6 +128,16 @@ public final class Operations {
 
     public static AdministrativeOperation.Builder growOffsetsTopic() {
         return AdministrativeOperation.newBuilder().setGrowOffsetsTopic(GrowOffsetsTopicOperation.getDefaultInstance());
+    }
+
+    public static AdministrativeOperation.Builder rebalance(Integer... drained) {
+        return AdministrativeOperation.newBuilder()
+                .setRebalance(RebalanceRequest.newBuilder().addAllDrainBrokerIds(List.of(drained)));
+    }
+
+    public static AdministrativeOperation.Builder unregister(int broker) {
+        return AdministrativeOperation.newBuilder()
+                .setUnregisterBroker(UnregisterBrokerRequest.newBuilder().setBrokerId(broker));
     }
 
     public static AdministrativeOperation.Builder upgrade() {

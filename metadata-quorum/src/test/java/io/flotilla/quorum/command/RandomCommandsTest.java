@@ -185,6 +185,8 @@ class RandomCommandsTest {
         if (random.nextInt(10) == 0) {
             cluster.fence(broker);
             cluster.wipe(broker);
+        } else if (random.nextInt(10) == 0) {
+            cluster.run(Operations.command(Operations.unregister(broker))); // rejected if it has a last replica
         }
         cluster.restart(broker, random.nextBoolean());
     }

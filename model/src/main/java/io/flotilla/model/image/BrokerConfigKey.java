@@ -29,7 +29,11 @@ public enum BrokerConfigKey {
     MESSAGE_MAX_BYTES("message.max.bytes", "1048588", Scope.ALL, ValidValues.ints(1024, 16 << 20)),
     UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", Scope.ALL, ValidValues.BOOLEAN),
     /** From KIP-578. Log replay depends on the default value, so changing that value needs a new feature level. */
-    MAX_BROKER_PARTITIONS("max.broker.partitions", "15000", Scope.ALL, ValidValues.ints(1, Integer.MAX_VALUE));
+    MAX_BROKER_PARTITIONS("max.broker.partitions", "15000", Scope.ALL, ValidValues.ints(1, Integer.MAX_VALUE)),
+    AUTO_BALANCE_ENABLE("auto.balance.enable", "false", Scope.ALL, ValidValues.BOOLEAN),
+    AUTO_BALANCE_BROKER_TIMEOUT_MS(
+            "auto.balance.broker.timeout.ms", "1800000", Scope.ALL, ValidValues.ints(1_000, Integer.MAX_VALUE)),
+    AUTO_BALANCE_MAX_MOVES("auto.balance.max.moves", "20", Scope.ALL, ValidValues.ints(1, 1_000));
 
     /** The value of {@link #CORDONED_LOG_DIRS} that cordons a broker. */
     public static final String ALL_DIRECTORIES = "*";
@@ -69,7 +73,12 @@ public enum BrokerConfigKey {
 
     /** The lowest feature level at which the key can be set dynamically. */
     public int featureLevel() {
-        return this == MAX_BROKER_PARTITIONS ? FeatureRange.CLUSTER_DEFAULTS : FeatureRange.OPERATIONS;
+        return switch (this) {
+            case MAX_BROKER_PARTITIONS -> FeatureRange.CLUSTER_DEFAULTS;
+            case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
+                FeatureRange.BROKER_REMOVAL;
+            default -> FeatureRange.OPERATIONS;
+        };
     }
 
     /** Whether the key can be set only for the whole cluster, not per broker. */

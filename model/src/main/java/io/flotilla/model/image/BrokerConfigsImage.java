@@ -23,6 +23,9 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
      */
     public static final int STATIC_LOCAL = -3;
 
+    /** The controller's marks on brokers, such as that one has joined. They are no configs, and never shown as such. */
+    public static final int MARKS = -4;
+
     public static final BrokerConfigsImage EMPTY = new BrokerConfigsImage(TreePMap.empty());
 
     /** The configs set in one layer: for a broker id, or for {@link #ALL}. */

@@ -72,6 +72,11 @@ public record PartitionState(
         return replicaIds().stream().filter(id -> !plan.adding().contains(id)).toList();
     }
 
+    /** The replicas once the current reassignment has completed; all replicas if there is none. */
+    public List<Integer> targetReplicas() {
+        return plan.reassigns() ? plan.target() : replicaIds();
+    }
+
     /** The replicas that are removed when the current reassignment completes. */
     public List<Integer> removing() {
         return plan.reassigns()

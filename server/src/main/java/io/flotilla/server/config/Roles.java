@@ -62,6 +62,9 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.METADATA_LOG_DIR,
             ServerKey.METADATA_LOG_FREE_BYTES_MIN,
             ServerKey.CONTROLLER_QUORUM_ELECTION_TIMEOUT_MS,
+            ServerKey.AUTO_BALANCE_ENABLE,
+            ServerKey.AUTO_BALANCE_BROKER_TIMEOUT_MS,
+            ServerKey.AUTO_BALANCE_MAX_MOVES,
             ServerKey.AUTO_LEADER_REBALANCE_ENABLE,
             ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS,
             ServerKey.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE);

@@ -408,6 +408,21 @@ public enum ServerKey {
             "500",
             ValueCheck.between(50, 60_000),
             "interval between broker heartbeats"),
+    AUTO_BALANCE_ENABLE(
+            "auto.balance.enable",
+            BrokerConfigKey.AUTO_BALANCE_ENABLE.defaultValue(),
+            ValueCheck.oneOf("true", "false"),
+            "move replicas to a broker that joins, and replace those of a broker that stays down"),
+    AUTO_BALANCE_BROKER_TIMEOUT_MS(
+            "auto.balance.broker.timeout.ms",
+            BrokerConfigKey.AUTO_BALANCE_BROKER_TIMEOUT_MS.defaultValue(),
+            ValueCheck.between(1_000, Integer.MAX_VALUE),
+            "how long a broker may be down before auto.balance.enable replaces its replicas"),
+    AUTO_BALANCE_MAX_MOVES(
+            "auto.balance.max.moves",
+            BrokerConfigKey.AUTO_BALANCE_MAX_MOVES.defaultValue(),
+            ValueCheck.between(1, 1_000),
+            "maximum partitions that the controller moves at a time"),
     AUTO_LEADER_REBALANCE_ENABLE(
             "auto.leader.rebalance.enable",
             "true",

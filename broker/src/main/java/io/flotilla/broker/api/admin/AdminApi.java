@@ -60,11 +60,15 @@ import io.flotilla.proto.v1.ExplainPartitionRequest;
 import io.flotilla.proto.v1.ExplainPartitionResponse;
 import io.flotilla.proto.v1.ListPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.ListPartitionReassignmentsResponse;
+import io.flotilla.proto.v1.RebalanceRequest;
+import io.flotilla.proto.v1.RebalanceResponse;
 import io.flotilla.proto.v1.RemoveControllerRequest;
 import io.flotilla.proto.v1.RemoveControllerResponse;
 import io.flotilla.proto.v1.TopicToDelete;
 import io.flotilla.proto.v1.TransferLeadershipRequest;
 import io.flotilla.proto.v1.TransferLeadershipResponse;
+import io.flotilla.proto.v1.UnregisterBrokerRequest;
+import io.flotilla.proto.v1.UnregisterBrokerResponse;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
@@ -269,6 +273,15 @@ public final class AdminApi {
     public CompletableFuture<AlterPartitionReassignmentsResponse> alterPartitionReassignments(
             AlterPartitionReassignmentsRequest request, CallContext caller) {
         return alterCluster(request, caller, operations::alterPartitionReassignments);
+    }
+
+    public CompletableFuture<RebalanceResponse> rebalance(RebalanceRequest request, CallContext caller) {
+        return alterCluster(request, caller, operations::rebalance);
+    }
+
+    public CompletableFuture<UnregisterBrokerResponse> unregisterBroker(
+            UnregisterBrokerRequest request, CallContext caller) {
+        return alterCluster(request, caller, operations::unregisterBroker);
     }
 
     public CompletableFuture<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {

@@ -47,10 +47,14 @@ import io.flotilla.proto.v1.ExplainPartitionResponse;
 import io.flotilla.proto.v1.ListPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.ListPartitionReassignmentsResponse;
 import io.flotilla.proto.v1.NewTopic;
+import io.flotilla.proto.v1.RebalanceRequest;
+import io.flotilla.proto.v1.RebalanceResponse;
 import io.flotilla.proto.v1.RemoveControllerRequest;
 import io.flotilla.proto.v1.RemoveControllerResponse;
 import io.flotilla.proto.v1.TransferLeadershipRequest;
 import io.flotilla.proto.v1.TransferLeadershipResponse;
+import io.flotilla.proto.v1.UnregisterBrokerRequest;
+import io.flotilla.proto.v1.UnregisterBrokerResponse;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
@@ -162,8 +166,19 @@ final class AdminOperations {
     }
 
     CompletionStage<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {
-        var operation = AdministrativeOperation.newBuilder().setUpdateFeatures(request);
+        var operation =
+                AdministrativeOperation.newBuilder().setUpdateFeatures(request).setSkipRetiredBrokers(true);
         return administer(operation, request.getRequestId(), caller, AdministrativeResult::getUpdateFeatures);
+    }
+
+    CompletionStage<RebalanceResponse> rebalance(RebalanceRequest request, CallContext caller) {
+        var operation = AdministrativeOperation.newBuilder().setRebalance(request);
+        return administer(operation, request.getRequestId(), caller, AdministrativeResult::getRebalance);
+    }
+
+    CompletionStage<UnregisterBrokerResponse> unregisterBroker(UnregisterBrokerRequest request, CallContext caller) {
+        var operation = AdministrativeOperation.newBuilder().setUnregisterBroker(request);
+        return administer(operation, request.getRequestId(), caller, AdministrativeResult::getUnregisterBroker);
     }
 
     CompletableFuture<DescribeConfigsResponse> describeConfigs(DescribeConfigsRequest request, CallContext caller) {

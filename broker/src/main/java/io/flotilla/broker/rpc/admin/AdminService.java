@@ -27,6 +27,8 @@ public final class AdminService {
                 .unary(AdminServiceGrpc.getCreatePartitionsMethod(), api::createPartitions)
                 .unary(AdminServiceGrpc.getElectLeadersMethod(), api::electLeaders)
                 .unary(AdminServiceGrpc.getAlterPartitionReassignmentsMethod(), api::alterPartitionReassignments)
+                .unary(AdminServiceGrpc.getRebalanceMethod(), api::rebalance)
+                .unary(AdminServiceGrpc.getUnregisterBrokerMethod(), api::unregisterBroker)
                 .unary(AdminServiceGrpc.getUpdateFeaturesMethod(), api::updateFeatures)
                 .unary(AdminServiceGrpc.getVerifyReplicasMethod(), api::verifyReplicas)
                 .unary(AdminServiceGrpc.getDeleteRecordsMethod(), api::deleteRecords)

@@ -40,6 +40,10 @@ import io.flotilla.proto.v1.ListPartitionReassignmentsResponse;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeResponse;
 import io.flotilla.proto.v1.MetadataServiceGrpc;
+import io.flotilla.proto.v1.RebalanceRequest;
+import io.flotilla.proto.v1.RebalanceResponse;
+import io.flotilla.proto.v1.UnregisterBrokerRequest;
+import io.flotilla.proto.v1.UnregisterBrokerResponse;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
@@ -154,6 +158,14 @@ public final class AdminCalls {
 
     public ListPartitionReassignmentsResponse listReassignments(ListPartitionReassignmentsRequest request) {
         return call(AdminServiceGrpc.getListPartitionReassignmentsMethod(), request);
+    }
+
+    public RebalanceResponse rebalance(RebalanceRequest request) {
+        return call(AdminServiceGrpc.getRebalanceMethod(), request);
+    }
+
+    public UnregisterBrokerResponse unregisterBroker(UnregisterBrokerRequest request) {
+        return call(AdminServiceGrpc.getUnregisterBrokerMethod(), request);
     }
 
     public ExplainPartitionResponse explainPartition(ExplainPartitionRequest request) {

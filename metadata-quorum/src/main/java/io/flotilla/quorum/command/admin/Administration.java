@@ -58,13 +58,16 @@ public final class Administration {
             case ALTER_PARTITION_REASSIGNMENTS ->
                 outcome = ReassignPartitions.decide(draft, operation.getAlterPartitionReassignments());
             case UPDATE_FEATURES -> {
-                outcome = UpdateFeatures.decide(draft, operation.getUpdateFeatures());
+                outcome =
+                        UpdateFeatures.decide(draft, operation.getUpdateFeatures(), operation.getSkipRetiredBrokers());
                 if (operation.getUpdateFeatures().getValidateOnly()) {
                     return unchanged(image, outcome);
                 }
             }
             case ALTER_SECURITY -> outcome = AlterSecurity.decide(draft, operation.getAlterSecurity());
             case GROW_OFFSETS_TOPIC -> outcome = GrowOffsetsTopic.decide(draft, operation.getGrowOffsetsTopic());
+            case REBALANCE -> outcome = RequestRebalance.decide(draft, operation.getRebalance());
+            case UNREGISTER_BROKER -> outcome = UnregisterBroker.decide(draft, operation.getUnregisterBroker());
             default -> {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "this version does not support the operation type");
             }
@@ -82,6 +85,7 @@ public final class Administration {
         int level = switch (operation.getOperationCase()) {
             case ALTER_SECURITY -> FeatureRange.SECURITY;
             case GROW_OFFSETS_TOPIC -> FeatureRange.KAFKA_PARITY;
+            case REBALANCE, UNREGISTER_BROKER -> FeatureRange.BROKER_REMOVAL;
             default -> FeatureRange.OPERATIONS;
         };
         if (image.featureLevel() < level && operation.getOperationCase() != OperationCase.UPDATE_FEATURES) {
@@ -90,6 +94,12 @@ public final class Administration {
                     "the cluster runs at feature level " + image.featureLevel() + ", and this needs level "
                             + level + "; raise it with 'flotilla features --upgrade' once every node"
                             + " runs this version"));
+        }
+        if (operation.hasRebalance()) {
+            return RequestRebalance.validate(image, operation.getRebalance()).map(Decision::reject);
+        } else if (operation.hasUnregisterBroker()) {
+            return UnregisterBroker.validate(image, operation.getUnregisterBroker())
+                    .map(Decision::reject);
         }
         int changeCount = operation.getCreatePartitions().getTopicsCount()
                 + operation.getAlterPartitionReassignments().getReassignmentsCount()

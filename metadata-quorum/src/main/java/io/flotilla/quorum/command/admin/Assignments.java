@@ -22,7 +22,7 @@ final class Assignments {
     /**
      * Returns why a partition cannot be assigned these replicas, or empty if it can.
      *
-     * @param present brokers that already host a replica, and so may be cordoned
+     * @param present brokers that already host a replica, and so may be cordoned or unregistered
      */
     static Optional<String> validate(MetadataImage image, List<Integer> replicas, List<Integer> present) {
         if (replicas.isEmpty()) {
@@ -32,7 +32,7 @@ final class Assignments {
             return Optional.of("replicas " + replicas + " name a broker twice");
         }
         for (int id : replicas) {
-            if (image.brokers().broker(id).isEmpty()) {
+            if (!present.contains(id) && image.brokers().broker(id).isEmpty()) {
                 return Optional.of("broker " + id + " is not registered");
             }
             if (!present.contains(id) && image.brokerConfigs().cordons(id)) {

@@ -78,7 +78,7 @@ public final class BalanceLeaders {
         return shares;
     }
 
-    private static int movesInProgress(MetadataImage image) {
+    static int movesInProgress(MetadataImage image) {
         int moves = 0;
         for (TopicImage topic : image.topics().byName().values()) {
             for (PartitionState state : topic.partitions()) {

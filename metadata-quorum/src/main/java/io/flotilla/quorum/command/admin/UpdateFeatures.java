@@ -15,6 +15,7 @@ import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.quorum.command.decision.Draft;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -39,11 +40,18 @@ final class UpdateFeatures {
         };
     }
 
-    static Administration.Result decide(Draft draft, UpdateFeaturesRequest request) {
+    static Administration.Result decide(Draft draft, UpdateFeaturesRequest request, boolean skipRetired) {
         MetadataImage image = draft.image();
-        int level = request.getLevel() != 0 ? request.getLevel() : highest(image);
+        Collection<BrokerRegistration> brokers = image.brokers().all().stream()
+                .filter(broker -> !skipRetired || !isRetired(image, broker))
+                .toList();
+        if (brokers.isEmpty() || level(image, brokers, request) < FeatureRange.BROKER_REMOVAL) {
+            brokers = image.brokers().all(); // older voters do not skip any
+        }
+        int level = level(image, brokers, request);
         UpdateFeaturesResponse.Builder response = UpdateFeaturesResponse.newBuilder();
-        Optional<FlotillaError> invalid = level == image.featureLevel() ? Optional.empty() : validate(image, level);
+        Optional<FlotillaError> invalid =
+                level == image.featureLevel() ? Optional.empty() : validate(image, brokers, level);
         if (invalid.isPresent()) {
             response.setError(Errors.toMessage(invalid.get()));
         } else if (level != image.featureLevel()) {
@@ -71,25 +79,38 @@ final class UpdateFeatures {
         }
     }
 
-    private static int highest(MetadataImage image) {
-        return image.brokers().all().stream()
-                .mapToInt(broker -> broker.features().max())
-                .min()
-                .orElse(image.featureLevel());
+    /** Such a broker must not block the level that is needed to unregister it. */
+    private static boolean isRetired(MetadataImage image, BrokerRegistration broker) {
+        return broker.fenced()
+                && image.brokerConfigs().cordons(broker.brokerId())
+                && image.topics().byName().values().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .allMatch(state -> state.replica(broker.brokerId()).isEmpty());
     }
 
-    private static Optional<FlotillaError> validate(MetadataImage image, int level) {
+    private static int level(
+            MetadataImage image, Collection<BrokerRegistration> brokers, UpdateFeaturesRequest request) {
+        return request.getLevel() != 0
+                ? request.getLevel()
+                : brokers.stream()
+                        .mapToInt(broker -> broker.features().max())
+                        .min()
+                        .orElse(image.featureLevel());
+    }
+
+    private static Optional<FlotillaError> validate(
+            MetadataImage image, Collection<BrokerRegistration> brokers, int level) {
         if (level < image.featureLevel()) {
             return refused("feature level " + level + " is below the current level, " + image.featureLevel()
                     + "; downgrades are not supported, because an older version would have to replay unknown"
                     + " commands");
         }
-        for (BrokerRegistration broker : image.brokers().all()) {
+        for (BrokerRegistration broker : brokers) {
             FeatureRange features = broker.features();
             if (!features.contains(level)) {
                 return refused("broker " + broker.brokerId() + " supports feature levels " + features.min() + " to "
                         + features.max() + ", not " + level
-                        + "; restart it with a version that supports that level first");
+                        + "; restart it with a version that supports that level first, or decommission it");
             }
         }
         return checkUnused(image, level, InternalTopics.TRANSACTION_STATE, FeatureRange.TRANSACTIONS, "transactions")

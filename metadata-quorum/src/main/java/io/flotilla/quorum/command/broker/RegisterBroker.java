@@ -17,6 +17,7 @@ import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.proto.internal.v1.LogDirReport;
 import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.proto.internal.v1.RegisterBrokerResponse;
+import io.flotilla.quorum.command.decision.BrokerMark;
 import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.command.decision.Draft;
 import io.flotilla.quorum.command.decision.PartitionChange;
@@ -55,6 +56,12 @@ public final class RegisterBroker {
         BrokerRegistration fresh = registration(
                 request, incarnation, previousIncarnations, draft.nextRevision(), kept == KeptDirectories.SOME);
         draft.add(new BrokerSet(fresh));
+        if (previous.isEmpty() && image.featureLevel() >= FeatureRange.BROKER_REMOVAL) {
+            BrokerMark.UNREGISTERED.clear(draft, request.getBrokerId());
+            if (image.topics().partitionCount() > 0) {
+                BrokerMark.JOINED.set(draft, request.getBrokerId(), draft.nextRevision());
+            }
+        }
         previous.ifPresent(earlier -> fencePreviousIncarnation(draft, earlier, request, kept == KeptDirectories.NONE));
         return draft.accept(response(draft.nextRevision()));
     }
@@ -112,7 +119,10 @@ public final class RegisterBroker {
             lacking = "revision " + request.getPreviousRevision();
         } else if (request.getPreviousNextProducerId() > image.nextProducerId()) {
             lacking = "producer ids up to " + (request.getPreviousNextProducerId() - 1);
-        } else if (epoch > previous.map(BrokerRegistration::epoch).orElse(0L)
+        } else if (epoch
+                        > previous.map(BrokerRegistration::epoch)
+                                .or(() -> BrokerMark.UNREGISTERED.of(image, request.getBrokerId()))
+                                .orElse(0L)
                 && MetadataImage.recoveriesBefore(epoch) >= MetadataImage.recoveriesBefore(image.revision())) {
             lacking = "broker epoch " + epoch;
         } else {

@@ -33,6 +33,7 @@ import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.ElectLeadersRequest;
 import io.flotilla.proto.v1.ElectionType;
 import io.flotilla.proto.v1.PartitionReassignment;
+import io.flotilla.proto.v1.RebalanceRequest;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.world.World;
@@ -181,6 +182,21 @@ public final class Operator {
                                 .setTopic(topic)
                                 .setPartition(partition)
                                 .addAllTarget(target))));
+    }
+
+    /** Sets auto.balance.enable, with this timeout for brokers that are down. */
+    public void enableAutoBalance(int timeoutMs, int movesMax) {
+        var operation = AdministrativeOperation.newBuilder();
+        var alteration = operation.getAlterConfigsBuilder().addAlterationsBuilder();
+        alteration.getResourceBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
+        alteration.addChangesBuilder().setKey("auto.balance.enable").setValue("true");
+        alteration.addChangesBuilder().setKey("auto.balance.broker.timeout.ms").setValue("" + timeoutMs);
+        alteration.addChangesBuilder().setKey("auto.balance.max.moves").setValue("" + movesMax);
+        administer(operation);
+    }
+
+    public void rebalance() {
+        administer(AdministrativeOperation.newBuilder().setRebalance(RebalanceRequest.getDefaultInstance()));
     }
 
     /** Requests a preferred leader election for every partition. */

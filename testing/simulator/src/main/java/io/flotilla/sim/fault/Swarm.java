@@ -65,6 +65,7 @@ public final class Swarm {
             new Independent(new StalledFlush(), "stalled flushes 68", 8, 4_000),
             new Independent(new UnregisteredIncarnation(), "unheard runs", 2, 6_000),
             new Independent(new ChangedUser(), "users", 8, 8_000),
+            new Independent(new AutoBalanced(), "auto balance", 5, 15_000),
             new Independent(new WrongClock(), "wrong clocks", 4, 30_000));
 
     /** Only in runs with transactions. */

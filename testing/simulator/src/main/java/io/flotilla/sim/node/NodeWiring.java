@@ -156,6 +156,7 @@ public final class NodeWiring {
                 node.drives().stream().map(drive -> probe(drive, config)).toList(),
                 new TaskThread(process),
                 groupSettings(),
+                reason -> node.exit(this, reason),
                 reason -> node.exit(this, reason));
         broker = made;
         made.partitionLoops().forEach(loop -> loops.add(new LoopDriver(process, loop, () -> changed = true)));

@@ -108,6 +108,7 @@ class AuthorizationRulesTest {
             cluster.DESCRIBE: AdminService/DescribeLogDirs, SecurityService/DescribeAcls, SecurityService/DescribeUsers
             cluster.ALTER: AdminService/ElectLeaders, AdminService/AlterPartitionReassignments
             cluster.ALTER: AdminService/AlterReplicaLogDirs, AdminService/UpdateFeatures
+            cluster.ALTER: AdminService/Rebalance, AdminService/UnregisterBroker
             cluster.ALTER: QuorumAdminService/AddController, QuorumAdminService/RemoveController
             cluster.ALTER: QuorumAdminService/TransferLeadership
             cluster.ALTER: SecurityService/CreateAcls, SecurityService/DeleteAcls, SecurityService/AlterUsers
@@ -149,7 +150,7 @@ class AuthorizationRulesTest {
             id.DESCRIBE shows=subject: LIST_TRANSACTIONS
             cluster.DESCRIBE: DESCRIBE_QUORUM, LIST_PARTITION_REASSIGNMENTS, DESCRIBE_LOG_DIRS, DESCRIBE_ACLS
             cluster.DESCRIBE: DESCRIBE_USER_SCRAM_CREDENTIALS
-            cluster.ALTER: ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, ALTER_REPLICA_LOG_DIRS
+            cluster.ALTER: ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, ALTER_REPLICA_LOG_DIRS, UNREGISTER_BROKER
             cluster.ALTER: CREATE_ACLS, DELETE_ACLS, ALTER_USER_SCRAM_CREDENTIALS
             cluster.DESCRIBE_CONFIGS: DESCRIBE_CLIENT_QUOTAS, DESCRIBE_CONFIGS broker, LIST_CONFIG_RESOURCES
             cluster.ALTER_CONFIGS: ALTER_CLIENT_QUOTAS, ALTER_CONFIGS broker, INCREMENTAL_ALTER_CONFIGS broker

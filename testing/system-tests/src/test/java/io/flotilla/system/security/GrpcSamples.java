@@ -48,6 +48,8 @@ final class GrpcSamples {
                     "AlterConfigs group",
                     "alterations { resource { type: CONFIG_RESOURCE_TYPE_GROUP name: '$group' }"
                             + " changes { key: 'share.ordering' } } validate_only: true"),
+            entry("Rebalance", "drain_broker_ids: 99"),
+            entry("UnregisterBroker", "broker_id: 99"),
             entry("UpdateFeatures", "level: 8 validate_only: true"),
             entry("Join", "hello { group: '$group' member_id: 'member' subscription { topics: '$topic' } }"),
             entry("CommitOffsets", "group: '$group' member_epoch: -1 offsets { topic { name: '$topic' } }"),

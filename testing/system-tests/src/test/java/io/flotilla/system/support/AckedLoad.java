@@ -13,6 +13,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.LocalCluster;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,7 +51,7 @@ public final class AckedLoad implements AutoCloseable {
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final int EMPTY_POLLS_MAX = 20;
 
-    private final TestCluster cluster;
+    private final LocalCluster<?> cluster;
     private final String topic;
     private final Semaphore inFlight = new Semaphore(IN_FLIGHT_MAX);
     private Producer producer;
@@ -68,13 +69,13 @@ public final class AckedLoad implements AutoCloseable {
     private volatile LongSupplier consumed = () -> Long.MAX_VALUE;
     private volatile boolean ending;
 
-    private AckedLoad(TestCluster cluster, String topic) {
+    private AckedLoad(LocalCluster<?> cluster, String topic) {
         this.cluster = cluster;
         this.topic = topic;
     }
 
     /** Starts sending, at most 5,000 records per second. */
-    public static AckedLoad on(TestCluster cluster, String topic) {
+    public static AckedLoad on(LocalCluster<?> cluster, String topic) {
         AckedLoad load = new AckedLoad(cluster, topic);
         load.start();
         return load;

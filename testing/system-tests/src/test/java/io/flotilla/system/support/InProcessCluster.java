@@ -81,14 +81,20 @@ public final class InProcessCluster extends LocalCluster<InProcessNode>
 
     /** Starts all nodes and waits until they are ready. */
     public InProcessCluster start() {
+        return start(layout.ids());
+    }
+
+    /** Starts these nodes at once, and waits until they are ready. */
+    public InProcessCluster start(List<Integer> ids) {
         appender.start();
         logger.addAppender(appender);
-        nodes().stream()
+        ids.stream()
+                .map(this::node)
                 .map(node -> CompletableFuture.runAsync(node::start, task -> new Thread(task, "start-node").start()))
                 .toList()
                 .forEach(CompletableFuture::join);
-        layout.ids().forEach(this::awaitNodeReady);
-        awaitReady(layout.brokers().size());
+        ids.forEach(this::awaitNodeReady);
+        awaitReady((int) ids.stream().filter(layout.brokers()::contains).count());
         return this;
     }
 

@@ -1,0 +1,236 @@
+package io.flotilla.quorum.command.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.quorum.command.AppliedDelta;
+import io.flotilla.quorum.command.Operations;
+import io.flotilla.quorum.command.TestCluster;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Twelve partitions on brokers 1 to 3. Each step is a second, in which followers catch up and leaders resign. */
+class AutoBalancerTest {
+    private final TestCluster cluster = TestCluster.of(3);
+    private final List<TopicId> topics = IntStream.range(0, 12)
+            .mapToObj(n -> cluster.topic("t" + n, Map.of(), 1 + n % 3, 1 + (n + 1) % 3, 1 + (n + 2) % 3))
+            .toList();
+    private AutoBalancer balancer = new AutoBalancer();
+    private long nowNanos;
+
+    @Test
+    void aNewBrokerStaysEmptyByDefault() {
+        join(4);
+
+        assertThat(run(20)).isZero();
+    }
+
+    @Test
+    void aNewBrokerGetsItsShareAndThenNothingMoves() {
+        enable();
+        join(4);
+
+        run(20);
+
+        assertThat(replicas())
+                .containsOnlyKeys(1, 2, 3, 4)
+                .allSatisfy((id, count) -> assertThat(count).isEqualTo(9));
+        assertThat(count(state -> Stream.of(state.leader())).values()).containsExactly(3L, 3L, 3L, 3L);
+        assertThat(cluster.history)
+                .extracting(AppliedDelta::cause)
+                .anyMatch(cause -> cause.contains("brokers [4] joined"));
+        assertThat(run(100)).isZero();
+    }
+
+    @Test
+    void anOperatorsUnevenAssignmentIsLeftAlone() {
+        enable();
+        join(4);
+        run(20);
+
+        topics.forEach(topic ->
+                Operations.reassigned(cluster, cluster.topicImage(topic).name(), 1, 2, 3));
+
+        assertThat(run(20)).isZero();
+        assertThat(replicas()).containsOnlyKeys(1, 2, 3);
+    }
+
+    @Test
+    void theNextControllerCompletesARebalance() {
+        enable();
+        join(4);
+        run(1);
+        assertThat(replicas()).as("auto.balance.max.moves").containsEntry(4, 2L);
+
+        balancer = new AutoBalancer();
+        run(20);
+
+        assertThat(replicas().values()).containsExactly(9L, 9L, 9L, 9L);
+    }
+
+    @Test
+    void aRebalanceWaitsForABrokerThatIsRestarting() {
+        enable();
+        cluster.fence(3);
+        join(4);
+
+        assertThat(run(5)).isZero();
+    }
+
+    @Test
+    void replicasAreReplacedOnlyAfterTheTimeoutAndReturnWithTheirBroker() {
+        enable();
+        join(4);
+        run(20);
+        cluster.fence(1);
+        assertThat(run(10)).isZero();
+
+        run(20);
+        assertThat(replicas()).containsOnlyKeys(2, 3, 4);
+        assertThat(topics).allMatch(topic -> cluster.partition(topic).isr().size() == 3);
+        assertThat(run(20)).isZero();
+
+        join(1);
+        run(20);
+        assertThat(replicas().values()).containsExactly(9L, 9L, 9L, 9L);
+    }
+
+    @Test
+    void withoutASpareBrokerTheReplicationFactorIsKept() {
+        enable();
+        cluster.fence(3);
+
+        assertThat(run(30)).isZero();
+    }
+
+    @Test
+    void aPlannedMoveDoesNotOverwriteAnOperatorsReassignment() {
+        enable();
+        join(4);
+        Command.Builder planned = balancer.next(cluster.image(), nowNanos).orElseThrow();
+        TopicId topic = Ids.topic(planned.getMoveReplicas().getMoves(0).getTopicId());
+        Operations.reassigned(cluster, cluster.topicImage(topic).name(), 1, 2);
+
+        cluster.accepted(planned);
+
+        assertThat(cluster.partition(topic).targetReplicas()).containsExactly(1, 2);
+    }
+
+    @Test
+    void aRequestedDrainRunsWithoutAutoBalance() {
+        join(4);
+
+        Operations.run(cluster, Operations.rebalance(1));
+        run(20);
+
+        assertThat(replicas()).containsOnlyKeys(2, 3, 4);
+        assertThat(cluster.image().brokerConfigs().of(BrokerConfigsImage.MARKS)).isEmpty();
+    }
+
+    @Test
+    void aRequestIsRefusedForTooFewAnUnknownOrAStoppedBroker() {
+        cluster.refused(ErrorCode.INVALID_REPLICATION_FACTOR, Operations.command(Operations.rebalance(1)));
+        cluster.refused(ErrorCode.BROKER_ID_NOT_REGISTERED, Operations.command(Operations.rebalance(9)));
+        cluster.fence(3);
+        cluster.refused(ErrorCode.POLICY_VIOLATION, Operations.command(Operations.rebalance()));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    void underRandomFailuresNoMoveLowersTheIsrBelowItsMinimumAndAllMovesEnd(int seed) {
+        var random = new Random(seed);
+        enable();
+        join(4);
+        join(5);
+        for (int event = 0; event < 40; event++) {
+            int broker = 1 + random.nextInt(5);
+            switch (random.nextInt(5)) {
+                case 0, 1 -> cluster.fence(broker);
+                case 2, 3 -> join(broker);
+                default -> balancer = new AutoBalancer();
+            }
+            run(random.nextInt(15));
+        }
+        IntStream.rangeClosed(1, 5).forEach(this::join);
+        run(60);
+
+        assertThat(run(100)).isZero();
+        assertThat(topics).allMatch(topic -> cluster.partition(topic).isr().size() == 3);
+        for (TopicId topic : topics) {
+            List<PartitionState> states = cluster.history.stream()
+                    .flatMap(applied -> applied.image().topics().withId(topic).stream())
+                    .map(image -> image.partitions().get(0))
+                    .toList();
+            for (int i = 1; i < states.size(); i++) {
+                if (states.get(i).replicas().size()
+                        < states.get(i - 1).replicas().size()) {
+                    assertThat(states.get(i).isr()).hasSizeGreaterThanOrEqualTo(2);
+                    assertThat(states.get(i).replicas()).hasSize(3);
+                }
+            }
+        }
+    }
+
+    private void enable() {
+        Map.of("enable", "true", "broker.timeout.ms", "10000", "max.moves", "2")
+                .forEach((key, value) ->
+                        Operations.run(cluster, Operations.brokerConfig(-1, "auto.balance." + key, value)));
+    }
+
+    private void join(int broker) {
+        cluster.restart(broker, true);
+        cluster.unfence(broker);
+    }
+
+    /** Returns how many commands the balancer proposed. */
+    private int run(int seconds) {
+        int commands = 0;
+        for (int second = 0; second < seconds; second++) {
+            Optional<Command.Builder> command = balancer.next(cluster.image(), nowNanos);
+            command.ifPresent(cluster::accepted);
+            commands += command.isPresent() ? 1 : 0;
+            nowNanos += 1_000_000_000;
+            topics.forEach(this::replicate);
+        }
+        return commands;
+    }
+
+    private void replicate(TopicId topic) {
+        PartitionState state = cluster.partition(topic);
+        Integer[] live = state.replicaIds().stream()
+                .filter(cluster.image().brokers()::eligible)
+                .toArray(Integer[]::new);
+        if (state.plan().movesLeader()) {
+            cluster.accepted(cluster.alter(
+                    state.leader(),
+                    cluster.proposal(topic, state.isr().toArray(Integer[]::new)).setResign(true)));
+        } else if (state.hasLeader() && live.length > state.isr().size()) {
+            cluster.shrinkOrExpand(topic, live);
+        }
+    }
+
+    private Map<Integer, Long> replicas() {
+        return count(state -> state.replicaIds().stream());
+    }
+
+    private Map<Integer, Long> count(Function<PartitionState, Stream<Integer>> brokers) {
+        return topics.stream()
+                .map(cluster::partition)
+                .flatMap(brokers)
+                .collect(Collectors.groupingBy(id -> id, Collectors.counting()));
+    }
+}

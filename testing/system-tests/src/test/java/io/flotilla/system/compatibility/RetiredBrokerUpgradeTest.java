@@ -1,0 +1,80 @@
+package io.flotilla.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.NodeProcess;
+import io.flotilla.system.support.Release;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.TestCluster;
+import io.flotilla.testkit.internal.Await;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A node of the last release dies for good before the cluster is upgraded. */
+@Tag("process")
+class RetiredBrokerUpgradeTest {
+    @RegisterExtension
+    static final TestCluster CLUSTER = released();
+
+    private static TestCluster released() {
+        try {
+            Path lib = Release.of(Release.SECOND).lib();
+            TestCluster cluster = TestCluster.ofNodes(3, Map.of("min.insync.replicas", "1"));
+            cluster.nodes().forEach(node -> node.useDistribution(lib));
+            return cluster;
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Test
+    void itIsDecommissionedAndNeitherBlocksTheFeatureLevelNorLeavesAnAlert() {
+        CLUSTER.createTopic("orders", 3, 2);
+        try (AckedLoad load = AckedLoad.on(CLUSTER, "orders").atMost(250)) {
+            for (int id : List.of(1, 2)) {
+                CLUSTER.node(id).shutDown();
+                CLUSTER.node(id).useDistribution(NodeProcess.distribution());
+                CLUSTER.node(id).start();
+                CLUSTER.awaitNodeReady(id);
+                CLUSTER.awaitFullIsr();
+            }
+            CLUSTER.awaitVotersInSync();
+            CLUSTER.node(3).kill();
+            Await.until(
+                    "broker 3 is fenced",
+                    Duration.ofMinutes(1),
+                    () -> CLUSTER.admin().describeCluster().brokers().get(2).fenced());
+            assertThat(CLUSTER.admin().upgradeFeatures(0)).isEqualTo(FeatureRange.SECURITY);
+
+            assertThat(decommission().output()).contains("broker 3 is drained", "flotilla features --upgrade");
+            assertThat(CLUSTER.admin().upgradeFeatures(0)).isEqualTo(FeatureRange.CURRENT.max());
+            assertThat(decommission().output()).contains("broker 3 is unregistered");
+
+            assertThat(CLUSTER.admin().describeQuorum().voters()).hasSize(2);
+            int controller = CLUSTER.admin().describeQuorum().leaderId();
+            Awaitility.await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+                Scrape metrics = Scrape.of(CLUSTER.http(controller));
+                assertThat(List.of(
+                                "fenced_broker_count",
+                                "global_under_replicated_partitions",
+                                "offline_partitions_count"))
+                        .allMatch(name -> metrics.value("flotilla_" + name) == 0);
+            });
+            load.awaitMore(100);
+            load.verify().assertNoFailures().assertIntact();
+        }
+    }
+
+    private static Command decommission() {
+        return Command.run("brokers", "--bootstrap-server", CLUSTER.client(1), "--decommission", "3");
+    }
+}
