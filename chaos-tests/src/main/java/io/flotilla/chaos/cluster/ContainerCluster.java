@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ public final class ContainerCluster implements AutoCloseable {
     private final PrivateNetwork network = PrivateNetwork.create();
     private final List<ContainerNode> nodes = new ArrayList<>();
     private @Nullable DriverContainer driver;
+    private final Set<Integer> retired = ConcurrentHashMap.newKeySet();
     private boolean closed;
 
     /** An operation on one node. */
@@ -44,8 +46,14 @@ public final class ContainerCluster implements AutoCloseable {
         onAllNodes(node -> node.startFrom(image));
     }
 
+    /** The nodes that have not been retired. */
     public List<ContainerNode> nodes() {
-        return List.copyOf(nodes);
+        return nodes.stream().filter(node -> !retired.contains(node.id())).toList();
+    }
+
+    /** Marks a node that has left the cluster for good. */
+    public void retire(ContainerNode node) {
+        retired.add(node.id());
     }
 
     public List<Integer> nodeIds() {
@@ -74,7 +82,7 @@ public final class ContainerCluster implements AutoCloseable {
     }
 
     public String bootstrapServers() {
-        return nodes.stream().map(ContainerNode::endpoint).collect(Collectors.joining(","));
+        return nodes().stream().map(ContainerNode::endpoint).collect(Collectors.joining(","));
     }
 
     /** Creates a client on the host. The caller closes it. */

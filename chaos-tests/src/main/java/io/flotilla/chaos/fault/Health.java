@@ -7,7 +7,6 @@ import io.flotilla.client.ClusterDescription;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -17,11 +16,11 @@ public final class Health {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int POLL_INTERVAL_MS = 250;
 
-    private final List<ContainerNode> nodes;
+    private final ContainerCluster containers;
     private final Clock clock;
 
     public Health(ContainerCluster cluster, Clock clock) {
-        this.nodes = cluster.nodes();
+        this.containers = cluster;
         this.clock = clock;
     }
 
@@ -38,7 +37,7 @@ public final class Health {
     void awaitReturn(Map<Integer, Long> epochsBefore) throws InterruptedException {
         long beganNanos = clock.nanos();
         // Query every node: one that was cut off still has the healthy metadata from before the fault.
-        for (ContainerNode node : nodes) {
+        for (ContainerNode node : containers.nodes()) {
             try (Admin admin =
                     new Admin(Map.of("bootstrap.servers", node.endpoint(), "default.api.timeout.ms", "3000"))) {
                 for (String problem = problem(admin, epochsBefore);
@@ -56,7 +55,7 @@ public final class Health {
     }
 
     private void requireRunning() {
-        for (ContainerNode node : nodes) {
+        for (ContainerNode node : containers.nodes()) {
             if (!node.isRunning()) {
                 throw new IllegalStateException("node " + node.id() + " exited unexpectedly");
             }
@@ -79,8 +78,9 @@ public final class Health {
             long serving = cluster.brokers().stream()
                     .filter(broker -> !broker.fenced() && !broker.shuttingDown())
                     .count();
-            if (serving < nodes.size()) {
-                return serving + " of " + nodes.size() + " brokers are serving";
+            int nodes = containers.nodes().size();
+            if (serving < nodes) {
+                return serving + " of " + nodes + " brokers are serving";
             }
             if (cluster.controllerId() < 0) {
                 return "there is no active controller";

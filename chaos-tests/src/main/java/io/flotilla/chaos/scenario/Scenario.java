@@ -14,6 +14,7 @@ import io.flotilla.chaos.fault.Fault;
 import io.flotilla.chaos.fault.FullDisk;
 import io.flotilla.chaos.fault.HungDisk;
 import io.flotilla.chaos.fault.Kill;
+import io.flotilla.chaos.fault.LostBroker;
 import io.flotilla.chaos.fault.NetworkPartition;
 import io.flotilla.chaos.fault.NetworkPartition.Shape;
 import io.flotilla.chaos.fault.Pause;
@@ -74,6 +75,9 @@ public enum Scenario {
     ROLLING_RESTART("restart each node in turn, without client errors", new RollingRestart()),
     ROLLING_UPGRADE("upgrade from the last release, without errors in that release's client", new RollingUpgrade()),
     REASSIGNMENT("move all replicas off a partition leader and back", new Reassignment(PARTITION_LEADER)),
+    LOST_BROKER(
+            "kill -9 one of four nodes for good; the controller must restore full replication",
+            new LostBroker(PARTITION_LEADER)),
     RANDOM_MIX("draw each fault and its target from the seed", new RandomMix()),
     TRANSACTIONS(
             "transfer money in transactions, through kills, a network cut, a pause and a power loss",
@@ -128,7 +132,7 @@ public enum Scenario {
 
     /** Returns false if the fault runs once, whatever the requested duration. */
     boolean repeats() {
-        return this != ROLLING_UPGRADE && this != POWER_LOSS_REPLICATED && this != SLOW_DISKS;
+        return this != ROLLING_UPGRADE && this != POWER_LOSS_REPLICATED && this != SLOW_DISKS && this != LOST_BROKER;
     }
 
     Map<String, String> topicConfigs() {
@@ -144,6 +148,7 @@ public enum Scenario {
             // The scrubber could repair the segment before a read does.
             case CORRUPT_SEGMENT -> Map.of("FLOTILLA_LOG_SCRUB_BYTES_PER_SECOND", "0");
             case CLOCK_JUMP -> ClockJump.ENVIRONMENT;
+            case LOST_BROKER -> LostBroker.ENVIRONMENT;
             default -> Map.of();
         };
     }
@@ -162,7 +167,7 @@ public enum Scenario {
             case PAUSE_CONTROLLER, ISOLATE_CONTROLLER, HUNG_DISK_CONTROLLER -> atLeast(replicas, faults, 0, moves);
             case KILL_COORDINATOR, ISOLATE_COORDINATOR, PARTIAL_PARTITION, POWER_LOSS, RANDOM_MIX ->
                 atLeast(replicas, faults, 0, 0);
-            case LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS, KAFKA_KILL_LEADER ->
+            case LOST_BROKER, LOW_DISK, FULL_DISK, CORRUPT_SEGMENT, KAFKA_CLIENTS, KAFKA_KILL_LEADER ->
                 atLeast(replicas, faults, moves, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);
             case TRANSACTIONS, QUEUES, KV -> atLeast(replicas, faults, 1, 0);
             case CLOCK_JUMP -> atLeast(replicas, faults, 0, 0, Rule.UNKNOWN_OUTCOMES_OPTIONAL);

@@ -122,7 +122,8 @@ public final class ScenarioRun {
         try (ContainerCluster cluster = new ContainerCluster()) {
             try (HistoryWriter faults = new HistoryWriter(folder.faults(), clock)) {
                 faults.write(Nemesis.PROCESS, OpType.INFO, Act.EXPECT, List.of(expectation()));
-                cluster.start(initialImage(), NODES, scenario.fault().requires(), scenario.nodeEnvironment());
+                int spares = scenario == Scenario.LOST_BROKER ? 1 : 0;
+                cluster.start(initialImage(), NODES + spares, scenario.fault().requires(), scenario.nodeEnvironment());
                 Health health = new Health(cluster, clock);
                 health.await();
                 createTopic(cluster);
