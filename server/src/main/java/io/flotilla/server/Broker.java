@@ -112,11 +112,7 @@ public final class Broker {
                 LifecycleSettings.of(
                         config.replication().heartbeatIntervalMs(),
                         config.replication().sessionTimeoutMs()),
-                reason -> onRejected(
-                        config.nodeId(),
-                        reason,
-                        logs,
-                        reason.code() == ErrorCode.BROKER_ID_NOT_REGISTERED ? onUnregistered : onFatal));
+                reason -> onRejected(reason, logs, onFatal, onUnregistered));
         base.incarnation.attach(lifecycle);
         this.follower = new MetadataFollower(
                 base.ports.metadataLoop(),
@@ -239,11 +235,16 @@ public final class Broker {
         return applied.controllerId();
     }
 
-    private static void onRejected(int nodeId, FlotillaError reason, LogManager logs, Consumer<String> onFatal) {
+    private void onRejected(
+            FlotillaError reason, LogManager logs, Consumer<String> onFatal, Consumer<String> onUnregistered) {
+        if (reason.code() == ErrorCode.BROKER_ID_NOT_REGISTERED) {
+            onUnregistered.accept(reason.message());
+            return;
+        }
         if (reason.code() == ErrorCode.DUPLICATE_BROKER_REGISTRATION && reason.retryAfterMs() == 0) {
             logs.markDuplicateNodeId();
         }
-        onFatal.accept("broker " + nodeId + " cannot continue: " + reason);
+        onFatal.accept("broker " + base.config.nodeId() + " cannot continue: " + reason);
     }
 
     private static Registration registration(BrokerContext base, LogManager logs) {

@@ -79,9 +79,9 @@ final class BrokerOperations {
                 .map(QuorumDescription.Node::id)
                 .toList();
         if (voters.equals(List.of(broker))) {
-            throw new CommandFailure(
-                    "node " + broker
-                            + " is the only voter of the metadata quorum; add another with 'flotilla metadata-quorum add-controller' first");
+            throw new CommandFailure("node " + broker
+                    + " is the only voter of the metadata quorum; add another with"
+                    + " 'flotilla metadata-quorum add-controller' first");
         }
         int status = drain(broker);
         if (status != 0 || dryRun) {
@@ -165,7 +165,8 @@ final class BrokerOperations {
                         ? "the brokers are balanced; " + misled.size()
                                 + " partitions have changed to their preferred leader"
                         : left
-                                + " partitions could not change to their preferred leader; repeat this command, or see 'flotilla explain'");
+                                + " partitions could not change to their preferred leader; repeat"
+                                + " this command, or see 'flotilla explain'");
         return left == 0 ? 0 : 1;
     }
 

@@ -66,8 +66,8 @@ public final class BrokersCommand implements Callable<Integer> {
     @Option(
             names = "--throttle",
             paramLabel = "BYTES/S",
-            description =
-                    "with --drain, --decommission or --rebalance: limit on each broker's total fetch rate for new replicas")
+            description = "with --drain, --decommission or --rebalance: limit on each broker's total fetch rate"
+                    + " for new replicas")
     private @Nullable Long throttle;
 
     @Option(

@@ -61,7 +61,8 @@ final class ClusterAssignments {
             if (offline.contains(partition)) {
                 throw new CommandFailure(
                         "partition " + partition + " has no leader, so it cannot be copied; start the broker"
-                                + " that has its last complete replica. If that is lost, run an unclean election or delete the topic");
+                                + " that has its last complete replica. If that is lost, run an unclean election"
+                                + " or delete the topic");
             }
         }
     }

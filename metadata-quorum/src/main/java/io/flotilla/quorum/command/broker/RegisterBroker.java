@@ -55,13 +55,13 @@ public final class RegisterBroker {
                 previous.map(earlier -> keptDirectories(earlier, request)).orElse(KeptDirectories.ALL);
         BrokerRegistration fresh = registration(
                 request, incarnation, previousIncarnations, draft.nextRevision(), kept == KeptDirectories.SOME);
-        draft.add(new BrokerSet(fresh));
         if (previous.isEmpty() && image.featureLevel() >= FeatureRange.BROKER_REMOVAL) {
             BrokerMark.UNREGISTERED.clear(draft, request.getBrokerId());
             if (image.topics().partitionCount() > 0) {
                 BrokerMark.JOINED.set(draft, request.getBrokerId(), draft.nextRevision());
             }
         }
+        draft.add(new BrokerSet(fresh));
         previous.ifPresent(earlier -> fencePreviousIncarnation(draft, earlier, request, kept == KeptDirectories.NONE));
         return draft.accept(response(draft.nextRevision()));
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.Command;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.Scrape;
@@ -74,7 +74,7 @@ class RetiredBrokerUpgradeTest {
         }
     }
 
-    private static Command decommission() {
-        return Command.run("brokers", "--bootstrap-server", CLUSTER.client(1), "--decommission", "3");
+    private static InProcessCommand decommission() {
+        return InProcessCommand.run("brokers", CLUSTER.client(1), "--decommission", "3");
     }
 }

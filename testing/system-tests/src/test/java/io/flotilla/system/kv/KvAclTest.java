@@ -12,6 +12,7 @@ import io.flotilla.proto.v1.DescribeAclsRequest;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.SecurityServiceGrpc;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.system.support.StubClient;
 import java.time.Duration;
 import java.util.List;
@@ -89,11 +90,12 @@ class KvAclTest {
                             .getAclsList())
                     .isEmpty();
         }
-        assertThat(KvTool.run("acls", NODE.address(1), "--list").output()).contains("/other/");
+        assertThat(InProcessCommand.run("acls", NODE.address(1), "--list").output())
+                .contains("/other/");
     }
 
     private static void allow(String prefix, String operation) {
-        KvTool result = KvTool.run(
+        InProcessCommand result = InProcessCommand.run(
                 "acls",
                 NODE.address(1),
                 "--add",

@@ -18,6 +18,7 @@ import io.flotilla.proto.v1.KvServiceGrpc;
 import io.flotilla.proto.v1.LockRequest;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.FreePorts;
@@ -206,7 +207,7 @@ class KvTest {
                         .get(0)
                         .orThrow())
                 .hasMessageContaining("internal");
-        assertThat(KvTool.run(
+        assertThat(InProcessCommand.run(
                                 "configs",
                                 CLUSTER.address(1),
                                 "--alter",

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.system.support.HttpApiSpec;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.FlotillaCluster;
 import io.flotilla.testkit.internal.Await;
@@ -114,7 +115,7 @@ class KvToolsTest {
     }
 
     private static String kv(int code, String... arguments) {
-        KvTool result = KvTool.run("kv", CLUSTER.bootstrapServers(), arguments);
+        InProcessCommand result = InProcessCommand.run("kv", CLUSTER.bootstrapServers(), arguments);
         assertThat(result.code()).as(result.output()).isEqualTo(code);
         return result.output();
     }

@@ -10,9 +10,10 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.system.support.AckedLoad;
-import io.flotilla.system.support.Command;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.time.Duration;
@@ -101,12 +102,11 @@ class ElasticClusterTest {
                     .orElseThrow()
                     .partition();
 
+            awaitExplained(moved, "joined, and auto.balance.enable is true");
+
             cluster.stop(5);
             awaitFullyReplicatedWithout(5);
-            assertThat(cluster.admin()
-                            .explainPartition(new TopicPartition(TOPIC, moved))
-                            .toString())
-                    .contains("joined, and auto.balance.enable is true", "brokers [5] were down for longer than");
+            awaitExplained(moved, "were down for longer than auto.balance.broker.timeout.ms=5000");
 
             kafka.unregisterBroker(5).all().get();
             assertThatThrownBy(() -> kafka.unregisterBroker(5).all().get())
@@ -129,27 +129,39 @@ class ElasticClusterTest {
         }
     }
 
-    private Command brokers(String... options) {
-        return Command.run(
-                Stream.concat(Stream.of("brokers", "--bootstrap-server", cluster.address(1)), Stream.of(options))
-                        .toArray(String[]::new));
+    private InProcessCommand brokers(String... options) {
+        return InProcessCommand.run("brokers", cluster.address(1), options);
     }
 
-    private static void assertSucceeded(Command command) {
+    private static void assertSucceeded(InProcessCommand command) {
         assertThat(command.code()).as(command.output()).isZero();
     }
 
+    private void awaitExplained(int partition, String cause) {
+        Await.until(
+                "the explanation has: " + cause,
+                TIMEOUT,
+                () -> cluster.admin()
+                        .explainPartition(new TopicPartition(TOPIC, partition))
+                        .toString()
+                        .contains(cause));
+    }
+
     private void awaitBalanced(int brokers, long replicas, long leaders) {
-        Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> {
-            assertThat(replicas().values()).hasSize(brokers).containsOnly(replicas);
-            assertThat(count(partition -> Stream.of(partition.leader())).values())
-                    .containsOnly(leaders);
-        });
+        Awaitility.await()
+                .atMost(TIMEOUT)
+                .ignoreException(FlotillaException.class)
+                .untilAsserted(() -> {
+                    assertThat(replicas().values()).hasSize(brokers).containsOnly(replicas);
+                    assertThat(count(partition -> Stream.of(partition.leader())).values())
+                            .containsOnly(leaders);
+                });
     }
 
     private void awaitFullyReplicatedWithout(int broker) {
         Awaitility.await()
                 .atMost(TIMEOUT)
+                .ignoreException(FlotillaException.class)
                 .untilAsserted(() -> assertThat(partitions())
                         .allMatch(partition -> !partition.replicas().contains(broker)
                                 && partition.isr().size() == 3));

@@ -1,4 +1,4 @@
-package io.flotilla.system.kv;
+package io.flotilla.system.support;
 
 import io.flotilla.cli.Main;
 import java.io.PrintWriter;
@@ -6,14 +6,14 @@ import java.io.StringWriter;
 import java.util.stream.Stream;
 
 /** The result of a flotilla command that ran in this process. */
-record KvTool(int code, String output) {
-    static KvTool run(String command, String broker, String... arguments) {
+public record InProcessCommand(int code, String output) {
+    public static InProcessCommand run(String command, String broker, String... arguments) {
         var output = new StringWriter();
         int code = Main.commandLine()
                 .setOut(new PrintWriter(output))
                 .setErr(new PrintWriter(output))
                 .execute(Stream.concat(Stream.of(command, "--bootstrap-server", broker), Stream.of(arguments))
                         .toArray(String[]::new));
-        return new KvTool(code, output.toString());
+        return new InProcessCommand(code, output.toString());
     }
 }
