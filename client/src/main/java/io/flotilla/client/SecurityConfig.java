@@ -5,6 +5,7 @@ import io.flotilla.client.internal.rpc.SecureChannels;
 import io.flotilla.client.internal.security.Login;
 import io.flotilla.client.internal.security.StoreFile;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -42,9 +43,12 @@ public final class SecurityConfig {
     }
 
     static SecurityConfig of(ConfigValues values) {
-        String protocol = values.choice(ClientConfig.SECURITY_PROTOCOL, List.of("plaintext", "ssl", "sasl_ssl"));
+        String protocol = values.choice(
+                ClientConfig.SECURITY_PROTOCOL, List.of("plaintext", "ssl", "sasl_plaintext", "sasl_ssl"));
+        boolean sasl = protocol.startsWith("sasl_");
+        boolean ssl = protocol.endsWith("ssl");
         for (String key : new TreeSet<>(DEFAULTS.keySet())) {
-            boolean used = key.startsWith("sasl.") ? protocol.equals("sasl_ssl") : !protocol.equals("plaintext");
+            boolean used = key.startsWith("sasl.") ? sasl : ssl;
             if (!used && !values.text(key).isEmpty() && (key.endsWith(".location") || key.equals(Login.JAAS_CONFIG))) {
                 throw new IllegalArgumentException(key + " has no effect with " + ClientConfig.SECURITY_PROTOCOL + "="
                         + values.text(ClientConfig.SECURITY_PROTOCOL) + "; remove it, or use SSL or SASL_SSL");
@@ -53,15 +57,23 @@ public final class SecurityConfig {
         if (protocol.equals("plaintext")) {
             return PLAINTEXT;
         }
+        if (!ssl && values.text(Login.MECHANISM).toUpperCase(Locale.ROOT).contains("SCRAM")) {
+            // The login is a header with the password, which a user who asks for SCRAM does not expect.
+            throw new IllegalArgumentException(Login.MECHANISM + "=" + values.text(Login.MECHANISM)
+                    + " needs SASL_SSL: gRPC has no SCRAM exchange, so SASL_PLAINTEXT would send the password in"
+                    + " clear text. Use a TLS listener, or accept that with "
+                    + Login.MECHANISM + "=PLAIN");
+        }
         for (String store : List.of(StoreFile.KEYSTORE, StoreFile.TRUSTSTORE)) {
             values.choice(store + ".type", List.of("pem", "pkcs12", "jks"));
         }
         return new SecurityConfig(Optional.of(new SecureChannels.Settings(
+                ssl,
                 StoreFile.of(StoreFile.KEYSTORE, values::text),
                 StoreFile.of(StoreFile.TRUSTSTORE, values::text),
                 !values.text(HOST_CHECK).isEmpty()
                         && values.choice(HOST_CHECK, List.of("https")).equals("https"),
-                protocol.equals("sasl_ssl") ? Optional.of(Login.of(values)) : Optional.empty())));
+                sasl ? Optional.of(Login.of(values)) : Optional.empty())));
     }
 
     Optional<SecureChannels.Settings> tls() {

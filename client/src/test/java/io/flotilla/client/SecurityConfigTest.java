@@ -18,7 +18,8 @@ class SecurityConfigTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            security.protocol                     | SASL_PLAINTEXT              | is not one of
+            security.protocol                     | SASL_PLAINTEXT              | location has no effect
+            security.protocol                     | TLS                         | is not one of
             security.protocol                     | SSL                         | sasl.jaas.config has no effect
             ssl.keystore.type                     | DER                         | is not one of
             ssl.endpoint.identification.algorithm | none                        | is not one of
@@ -37,6 +38,23 @@ class SecurityConfigTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(message)
                 .hasMessageNotContaining(SECRET);
+    }
+
+    @Test
+    void withoutTlsThePasswordIsSentOnlyWithPlain() {
+        Map<String, String> config = new HashMap<>(Map.of(
+                "bootstrap.servers",
+                "a:9092",
+                "security.protocol",
+                "SASL_PLAINTEXT",
+                "sasl.jaas.config",
+                "M required username=alice password=" + SECRET + ";"));
+        assertThatThrownBy(() -> AdminConfig.of(config)).hasMessageContaining("password in clear text");
+        config.put("sasl.mechanism", "scram-sha-512");
+        assertThatThrownBy(() -> AdminConfig.of(config)).hasMessageContaining("password in clear text");
+
+        config.put("sasl.mechanism", "PLAIN");
+        assertThat(AdminConfig.of(config).toString()).contains("tls=false").doesNotContain(SECRET);
     }
 
     @Test

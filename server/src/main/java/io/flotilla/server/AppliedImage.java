@@ -4,8 +4,7 @@ import io.flotilla.broker.isr.Eligibility;
 import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.broker.partition.context.BrokerEndpoints;
-import io.flotilla.model.id.Endpoint;
-import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.MetadataImage;
 import java.util.function.Supplier;
 
@@ -35,11 +34,7 @@ final class AppliedImage implements MetadataListener, Supplier<MetadataImage>, E
     }
 
     @Override
-    public String clientEndpoint(int brokerId) {
-        return image.brokers()
-                .broker(brokerId)
-                .flatMap(broker -> broker.listener(BrokerRegistration.CLIENT_LISTENER))
-                .map(Endpoint::toString)
-                .orElse("");
+    public String clientEndpoint(int brokerId, ClientListener listener) {
+        return image.brokers().clientEndpoint(brokerId, listener);
     }
 }

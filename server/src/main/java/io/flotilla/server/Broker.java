@@ -256,7 +256,7 @@ public final class Broker {
                 logs.metadataPosition(),
                 logs.hadCleanShutdown(),
                 base.config.rack(),
-                base.config.listeners().advertised(),
+                base.config.listeners().registered(),
                 FeatureRange.CURRENT,
                 List.of());
     }

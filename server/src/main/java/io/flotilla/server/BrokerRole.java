@@ -6,9 +6,12 @@ import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.replica.LogManager;
+import io.flotilla.broker.rpc.LeaderHintInterceptor;
 import io.flotilla.broker.worker.Workers;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.model.id.ClientListener;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
@@ -23,6 +26,7 @@ import io.flotilla.server.metrics.KvMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.ReplicaMetrics;
 import io.flotilla.server.security.NodeSecurity;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import java.util.ArrayList;
@@ -33,9 +37,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -150,17 +156,37 @@ final class BrokerRole implements AutoCloseable {
         }
     }
 
-    NettyServerBuilder configureClientListener(NettyServerBuilder builder, BooleanSupplier ready) {
+    /** What configures each client listener, by name. */
+    Map<String, UnaryOperator<NettyServerBuilder>> clientListeners(BooleanSupplier ready) {
         List<ServerServiceDefinition> services = new ArrayList<>(broker.clientServices());
         GrpcHealth health = new GrpcHealth(services, ready);
         var unused = threads.single("grpc-health")
                 .scheduleWithFixedDelay(health::refresh, 0, GrpcHealth.REFRESH_MS, TimeUnit.MILLISECONDS);
         services.add(health.definition());
         services.addAll(GrpcReflection.definitions());
-        return network.configure(builder, services, kafkaContext());
+        Executor converters = threads.onDemand("kafka-converter", KAFKA_CONVERTERS);
+        Map<String, UnaryOperator<NettyServerBuilder>> listeners = new LinkedHashMap<>();
+        for (ClientListener listener : base.config.listeners().clients()) {
+            listeners.put(
+                    listener.name(),
+                    builder -> network.configure(
+                            builder, withOwnHints(services, listener), kafkaContext(listener, converters)));
+        }
+        return listeners;
     }
 
-    private KafkaContext kafkaContext() {
+    /** Leader hints are created with the endpoints of CLIENT. */
+    private List<ServerServiceDefinition> withOwnHints(
+            List<ServerServiceDefinition> services, ClientListener listener) {
+        var hints = new LeaderHintInterceptor(listener, base.image);
+        return listener.name().equals(BrokerRegistration.CLIENT_LISTENER)
+                ? services
+                : services.stream()
+                        .map(service -> ServerInterceptors.intercept(service, hints))
+                        .toList();
+    }
+
+    private KafkaContext kafkaContext(ClientListener listener, Executor converters) {
         BrokerServices services = broker.services;
         KafkaConfig config = base.config.kafka();
         return new KafkaContext(
@@ -182,8 +208,8 @@ final class BrokerRole implements AutoCloseable {
                 services.revisions,
                 base.budget,
                 base.ports.messages(),
-                base.security.clients(),
-                threads.onDemand("kafka-converter", KAFKA_CONVERTERS),
+                base.security.clients(listener),
+                converters,
                 fetchSessions,
                 new ThrottledWarning(KafkaContext.class, base.clock));
     }

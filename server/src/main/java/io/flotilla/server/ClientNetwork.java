@@ -10,6 +10,7 @@ import io.flotilla.client.internal.rpc.FrameAligner;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.rpc.CodecPreloader;
 import io.flotilla.kafka.rpc.KafkaAcceptor;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
 import io.flotilla.server.metrics.MetricGroup;
@@ -31,15 +32,16 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The limits and event loops of the client listener. The event loops are not shared with the internal listener, so that
- * a flood of clients does not delay heartbeats and replication. Closed by the broker, after the listener.
+ * The limits and event loops that the client listeners share. The event loops are not shared with the internal
+ * listener, so that a flood of clients does not delay heartbeats and replication. Closed by the broker, after the
+ * listeners.
  */
 final class ClientNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClientNetwork.class);
@@ -64,8 +66,7 @@ final class ClientNetwork implements AutoCloseable {
     private final EventLoopGroup workers =
             eventLoops("client-network", Runtime.getRuntime().availableProcessors());
 
-    /** Set once the listener is configured. */
-    private volatile @Nullable KafkaAcceptor kafkaAcceptor;
+    private final List<KafkaAcceptor> kafkaAcceptors = new CopyOnWriteArrayList<>();
 
     ClientNetwork(NetworkConfig config, MemoryBudget budget, Executor readers, Clock clock, NodeSecurity security) {
         this.security = security;
@@ -97,7 +98,7 @@ final class ClientNetwork implements AutoCloseable {
     NettyServerBuilder configure(
             NettyServerBuilder builder, List<ServerServiceDefinition> services, KafkaContext kafka) {
         KafkaAcceptor kafkaClients = new KafkaAcceptor(kafka, config.idleMs(), config.reauthMs());
-        kafkaAcceptor = kafkaClients;
+        kafkaAcceptors.add(kafkaClients);
         kafka.converters().execute(CodecPreloader::run);
         if (Epoll.isAvailable()) {
             builder.withChildOption(EpollChannelOption.TCP_NOTSENT_LOWAT, SOCKET_UNSENT_BYTES_MAX);
@@ -109,24 +110,24 @@ final class ClientNetwork implements AutoCloseable {
                 .configure(
                         ListenerOptions.configure(builder, List.of()),
                         services,
-                        List.of(new SecurityInterceptor(security.clients())),
+                        List.of(new SecurityInterceptor(kafka.security())),
                         channel -> {
                             kafkaClients.accept(channel);
                             channel.pipeline().remove(FrameAligner.class);
                         })
                 .bossEventLoopGroup(acceptor)
                 .workerEventLoopGroup(workers)
-                .channelFactory(this::serverSocket)
+                .channelFactory(() -> serverSocket(kafka.security().listener()))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTime(KEEPALIVE_MINUTES, TimeUnit.MINUTES);
     }
 
-    private ServerChannel serverSocket() {
+    private ServerChannel serverSocket(ClientListener listener) {
         ServerChannel socket = Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
         socket.pipeline().addLast(connections, new ChannelInboundHandlerAdapter() {
             @Override
             public void channelRead(ChannelHandlerContext context, Object accepted) {
-                security.secureClient((Channel) accepted);
+                security.secureClient(listener, (Channel) accepted);
                 ((Channel) accepted).pipeline().addLast(FrameAligner.forServer());
                 context.fireChannelRead(accepted);
             }
@@ -136,9 +137,8 @@ final class ClientNetwork implements AutoCloseable {
 
     /** Runs before the listener closes, because gRPC would close Kafka connections at once. */
     void drainKafkaConnections() {
-        KafkaAcceptor kafkaClients = kafkaAcceptor;
         try {
-            int open = kafkaClients == null ? 0 : kafkaClients.drain(DRAIN_MS_MAX);
+            int open = KafkaAcceptor.drain(kafkaAcceptors, DRAIN_MS_MAX);
             if (open > 0) {
                 LOG.warn("Closing {} Kafka connections that did not drain within {} ms", open, DRAIN_MS_MAX);
             }

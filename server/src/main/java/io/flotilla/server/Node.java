@@ -123,11 +123,9 @@ final class Node implements AutoCloseable {
                 throw new StartupException("shutdown was requested during log recovery");
             }
             pages.onRoleStarted("broker", brokerRole::health, brokerRole.metrics());
-            BrokerRole role = brokerRole;
-            listen(
-                    BrokerRegistration.CLIENT_LISTENER,
-                    builder -> role.configureClientListener(builder, pages::isReady),
-                    role::disconnectClients);
+            for (var client : brokerRole.clientListeners(pages::isReady).entrySet()) {
+                listen(client.getKey(), client.getValue(), brokerRole::disconnectClients);
+            }
             brokerRole.start();
             opened(httpApi.serve(brokerRole.httpBackend()));
         }
@@ -142,7 +140,7 @@ final class Node implements AutoCloseable {
         } catch (IOException | IllegalArgumentException e) {
             throw new StartupException(ErrorMessages.describe(e), e);
         }
-        if (config.security().protocols().usesTls()) {
+        if (config.security().usesTls()) {
             long intervalMs = NodeSecurity.RELOAD_INTERVAL_MS;
             var unused = threads.single("tls-reload")
                     .scheduleWithFixedDelay(

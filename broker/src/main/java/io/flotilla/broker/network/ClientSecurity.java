@@ -5,6 +5,7 @@ import io.flotilla.broker.security.Authorizer;
 import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.broker.security.Identity;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.time.Clock;
 import io.netty.channel.Channel;
@@ -19,10 +20,11 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies authentication and quotas to the connections of every client protocol. Call it on the connection's event
- * loop.
+ * Applies authentication and quotas to the connections of one listener, in every client protocol. Call it on the
+ * connection's event loop.
  */
-public record ClientSecurity(Authenticator authenticator, Authorizer authorizer, ClientQuotas quotas) {
+public record ClientSecurity(
+        ClientListener listener, Authenticator authenticator, Authorizer authorizer, ClientQuotas quotas) {
     private static final AttributeKey<Login> LOGIN = AttributeKey.valueOf(ClientSecurity.class, "login");
     private static final AttributeKey<AtomicReference<Optional<QuotaKey>>> COUNTED =
             AttributeKey.valueOf(ClientSecurity.class, "counted");
@@ -34,6 +36,7 @@ public record ClientSecurity(Authenticator authenticator, Authorizer authorizer,
     public static ClientSecurity none(Clock clock) {
         var settings = new Authenticator.Settings(false, List.of());
         return new ClientSecurity(
+                ClientListener.DEFAULT,
                 new Authenticator(
                         settings, Optional::empty, Authorizer.DISABLED, Optional.empty(), Runnable::run, clock),
                 Authorizer.DISABLED,
@@ -52,9 +55,11 @@ public record ClientSecurity(Authenticator authenticator, Authorizer authorizer,
         return tls == null ? null : tls.engine().getSession();
     }
 
-    /** The mechanisms with which this connection may log in; none without TLS. */
+    /**
+     * The mechanisms with which this connection may log in; without TLS, none unless the listener is SASL_PLAINTEXT.
+     */
     public List<String> mechanisms(Channel channel) {
-        return session(channel) == null ? List.of() : authenticator.mechanisms();
+        return authenticator.mechanisms(session(channel));
     }
 
     /**

@@ -2,26 +2,31 @@ package io.flotilla.broker.network;
 
 import io.flotilla.model.time.Clock;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits connections as Kafka does: at {@code max.connections} the listener stops accepting until one closes, and a
- * connection beyond {@code max.connections.per.ip} is closed. A handler of the server socket, confined to its event
- * loop; any thread may read the counts.
+ * Limits connections as Kafka does: at {@code max.connections} the listeners stop accepting until one closes, and a
+ * connection beyond {@code max.connections.per.ip} is closed. A handler of all client listeners' server sockets,
+ * confined to their one event loop; any thread may read the counts.
  */
+@ChannelHandler.Sharable
 public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     private final int max;
     private final int maxPerIp;
     private final ThrottledWarning warning;
     private final Map<InetAddress, Integer> openByIp = new HashMap<>();
+    private final List<Channel> listeners = new ArrayList<>();
     private final AtomicInteger open = new AtomicInteger();
     private final AtomicLong rejected = new AtomicLong();
 
@@ -38,6 +43,7 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
                 .config()
                 .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
                 .maxMessagesPerRead(1);
+        listeners.add(listener.channel());
     }
 
     @Override
@@ -54,21 +60,27 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
         }
         openByIp.merge(ip, 1, Integer::sum);
         if (open.incrementAndGet() >= max) {
-            warning.warn("The client listener has reached max.connections=" + max
+            warning.warn("This broker has reached max.connections=" + max
                     + " and accepts no more until one closes; close unused clients or raise the limit");
-            listener.channel().config().setAutoRead(false);
+            setAccepting(false);
         }
         connection.closeFuture().addListener(closed -> {
             if (listener.channel().isOpen()) {
-                listener.executor().execute(() -> onClosed(listener, ip));
+                listener.executor().execute(() -> onClosed(ip));
             }
         });
         listener.fireChannelRead(connection);
     }
 
-    private void onClosed(ChannelHandlerContext listener, InetAddress ip) {
+    private void onClosed(InetAddress ip) {
         openByIp.computeIfPresent(ip, (address, count) -> count == 1 ? null : count - 1);
-        listener.channel().config().setAutoRead(open.decrementAndGet() < max);
+        setAccepting(open.decrementAndGet() < max);
+    }
+
+    private void setAccepting(boolean accepting) {
+        listeners.stream()
+                .filter(Channel::isOpen)
+                .forEach(listener -> listener.config().setAutoRead(accepting));
     }
 
     public int open() {

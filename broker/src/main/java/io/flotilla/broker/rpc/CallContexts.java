@@ -2,6 +2,7 @@ package io.flotilla.broker.rpc;
 
 import com.google.common.base.CharMatcher;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.wire.ClientIdHeader;
 import io.grpc.Attributes;
@@ -13,7 +14,6 @@ import io.grpc.ServerCall;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +27,8 @@ public final class CallContexts {
     /** Longer values are truncated: oversized headers would break a connection that all callers share. */
     private static final int FORWARDED_CHARS_MAX = 256;
 
-    /** Set on the calls of the client listener. */
-    static final Attributes.Key<String> PRINCIPAL = Attributes.Key.create("flotilla-principal");
+    /** The authenticated caller; set on the calls of a client listener. */
+    static final Attributes.Key<CallContext> CALLER = Attributes.Key.create("flotilla-caller");
 
     private CallContexts() {}
 
@@ -37,24 +37,27 @@ public final class CallContexts {
     }
 
     /** The caller of a client listener's call, without its deadline and trace. */
-    static CallContext of(String principal, ServerCall<?, ?> call, Metadata headers) {
-        return new CallContext(
-                principal,
-                ClientIdHeader.read(headers),
-                remoteHost(call),
-                BrokerRegistration.CLIENT_LISTENER,
-                Long.MAX_VALUE,
-                "");
+    static CallContext of(String principal, ServerCall<?, ?> call, Metadata headers, ClientListener listener) {
+        return CallContext.ofClient(principal, ClientIdHeader.read(headers), remoteHost(call), listener);
     }
 
     /** Must run in the gRPC context of the call. Only the internal listener accepts a forwarded identity. */
     static CallContext of(ServerCall<?, ?> call, Metadata headers, String listener, long nowNanos) {
+        CallContext client = call.getAttributes().get(CALLER);
+        if (client != null) {
+            return new CallContext(
+                    client.principal(),
+                    client.clientId(),
+                    client.host(),
+                    client.listener(),
+                    deadlineNanos(nowNanos),
+                    orEmpty(headers.get(TRACE)),
+                    client.clientListener());
+        }
         byte[] forwarded =
                 listener.equals(BrokerRegistration.INTERNAL_LISTENER) ? headers.get(FORWARDED_PRINCIPAL) : null;
         return new CallContext(
-                forwarded == null
-                        ? Objects.requireNonNullElse(call.getAttributes().get(PRINCIPAL), CallContext.ANONYMOUS)
-                        : new String(forwarded, StandardCharsets.UTF_8),
+                forwarded == null ? CallContext.ANONYMOUS : new String(forwarded, StandardCharsets.UTF_8),
                 ClientIdHeader.read(headers),
                 forwarded == null ? remoteHost(call) : orEmpty(headers.get(FORWARDED_HOST)),
                 listener,

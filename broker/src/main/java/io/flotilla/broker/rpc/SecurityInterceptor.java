@@ -26,8 +26,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates each call on the client listener before its service sees it, and applies quotas. Runs on the event
- * loop.
+ * Authenticates each call on a client listener before its service sees it, and applies quotas. Runs on the event loop.
  */
 public record SecurityInterceptor(ClientSecurity security) implements ServerInterceptor {
     private static final Metadata.Key<String> AUTHORIZATION =
@@ -110,7 +109,7 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
                                     forged.error().message());
                     throw forged;
                 }
-                caller = CallContexts.of(identity.principal(), call, headers);
+                caller = CallContexts.of(identity.principal(), call, headers, security.listener());
                 security.admit(control.channel(), caller);
             } catch (CompletionException | FlotillaException e) {
                 StatusRuntimeException error = StatusErrors.toStatus(CallbackFuture.cause(e));

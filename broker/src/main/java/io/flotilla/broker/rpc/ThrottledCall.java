@@ -91,7 +91,7 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
     @Override
     public Attributes getAttributes() {
         return super.getAttributes().toBuilder()
-                .set(CallContexts.PRINCIPAL, caller.principal())
+                .set(CallContexts.CALLER, caller)
                 .build();
     }
 

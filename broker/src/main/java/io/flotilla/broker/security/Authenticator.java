@@ -62,10 +62,12 @@ public final class Authenticator {
      *
      * @param mechanisms the enabled SASL mechanisms; unless empty, a TLS client must authenticate
      * @param certificateLogin whether a client certificate can take the place of those mechanisms
+     * @param plaintextLogin whether clients log in without TLS, as on a SASL_PLAINTEXT listener
      */
-    public record Settings(boolean requiresTls, List<String> mechanisms, boolean certificateLogin) {
+    public record Settings(
+            boolean requiresTls, List<String> mechanisms, boolean certificateLogin, boolean plaintextLogin) {
         public Settings(boolean requiresTls, List<String> mechanisms) {
-            this(requiresTls, mechanisms, true);
+            this(requiresTls, mechanisms, true, false);
         }
     }
 
@@ -89,10 +91,20 @@ public final class Authenticator {
         return settings.mechanisms();
     }
 
+    /** The mechanisms with which a connection may log in. */
+    public List<String> mechanisms(@Nullable SSLSession tls) {
+        return tls != null || settings.plaintextLogin() ? mechanisms() : List.of();
+    }
+
+    /** Whether a Basic header is refused because it shows the password to the network, which only PLAIN permits. */
+    public boolean refusesClearPasswords() {
+        return settings.plaintextLogin() && !mechanisms().contains(PLAIN);
+    }
+
     /** Whether a connection may make requests without a password or token. */
     public boolean needsNoLogin(@Nullable SSLSession tls) {
         return tls == null
-                ? !settings.requiresTls()
+                ? !settings.requiresTls() && !settings.plaintextLogin()
                 : mechanisms().isEmpty() || ofCertificate(tls).isPresent();
     }
 
@@ -104,6 +116,15 @@ public final class Authenticator {
                     FlotillaError.notApplied(
                             ErrorCode.SSL_AUTHENTICATION_FAILED,
                             "this listener requires TLS; use https, or security.protocol=SSL or SASL_SSL"));
+        }
+        if (settings.plaintextLogin()) {
+            throw audited(
+                    host,
+                    failed(
+                                    refusesClearPasswords()
+                                            ? noClearPasswords()
+                                            : "this listener requires a login; use security.protocol=SASL_PLAINTEXT")
+                            .error());
         }
         Optional<Identity> certified = Optional.ofNullable(tls).flatMap(this::ofCertificate);
         if (certified.isEmpty() && tls != null && !mechanisms().isEmpty()) {
@@ -153,8 +174,17 @@ public final class Authenticator {
             if (mechanisms().equals(List.of(OAUTHBEARER))) {
                 throw failed("passwords are not in sasl.enabled.mechanisms; send a bearer token");
             }
+            if (refusesClearPasswords()) {
+                throw failed(noClearPasswords());
+            }
             return ofPassword(pair[0], pair[1]);
         });
+    }
+
+    private String noClearPasswords() {
+        return "this SASL_PLAINTEXT listener requires " + String.join(" or ", mechanisms())
+                + ", and gRPC and HTTP have no SCRAM; use another listener, or add PLAIN to its"
+                + " sasl.enabled.mechanisms to accept passwords in clear text";
     }
 
     /** Runs a check on a worker, unless the address has failed too often. A failure counts against it. */

@@ -107,7 +107,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 (broker, epoch) -> true,
                 this,
                 new ReplicaSessionIds(),
-                broker -> "host" + broker + ":9092",
+                (broker, listener) -> "host" + broker + ":9092",
                 this,
                 logFiles::add,
                 new Validators(validations::add, largeValidations::add),

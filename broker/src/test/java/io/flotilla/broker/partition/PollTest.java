@@ -64,7 +64,8 @@ class PollTest implements FetchApi.PollCallback {
     }
 
     private void poll(boolean onLoop) {
-        var partitions = new MetadataPartitionResolver(1, () -> image, id -> Optional.of(leader.partition), id -> "");
+        var partitions = new MetadataPartitionResolver(
+                1, () -> image, id -> Optional.of(leader.partition), (id, listener) -> "");
         var path = new DataPath(partitions, null, leader.clock, Runnable::run, StreamLimits.defaults(), "CLIENT");
         var topic = new TopicReference("orders", Optional.empty());
         var caller = new CallContext(CallContext.ANONYMOUS, "", "", "CLIENT", Long.MAX_VALUE, "");

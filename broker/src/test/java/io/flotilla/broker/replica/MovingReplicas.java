@@ -130,7 +130,7 @@ final class MovingReplicas {
                     (broker, epoch) -> true,
                     new NoEvents(),
                     new ReplicaSessionIds(),
-                    broker -> "client" + broker + ":9092",
+                    (broker, listener) -> "client" + broker + ":9092",
                     new NoEvents(),
                     tasks::add,
                     new Validators(Runnable::run),

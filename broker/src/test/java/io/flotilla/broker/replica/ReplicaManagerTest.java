@@ -153,7 +153,7 @@ class ReplicaManagerTest {
                     (broker, epoch) -> true,
                     new NoContacts(),
                     sessions,
-                    broker -> "client" + broker + ":9092",
+                    (broker, listener) -> "client" + broker + ":9092",
                     new NoEvents(),
                     diskTasks::add,
                     new Validators(Runnable::run),

@@ -122,7 +122,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 (broker, brokerEpoch) -> cluster.isCurrent(broker, brokerEpoch),
                 this,
                 new ReplicaSessionIds(),
-                broker -> "client" + broker + ":9092",
+                (broker, listener) -> "client" + broker + ":9092",
                 this,
                 flushing,
                 new Validators(Runnable::run),
@@ -143,7 +143,8 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         this.deathProbe = new GrpcFailureProbe(BrokerNode::channel, cluster::image, controlLoop, PROBE_MS);
         this.streams = new ReplicaStreams(admission, this::probe, controlLoop, clock, settings);
         DataPath path = new DataPath(
-                new MetadataPartitionResolver(id, cluster::image, this::local, broker -> "client" + broker + ":9092"),
+                new MetadataPartitionResolver(
+                        id, cluster::image, this::local, (broker, listener) -> "client" + broker + ":9092"),
                 new PartitionLookup.Ports(controlLoop, () -> CompletableFuture.completedFuture(0L)),
                 clock,
                 readers,

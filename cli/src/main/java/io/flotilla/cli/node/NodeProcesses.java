@@ -1,6 +1,7 @@
 package io.flotilla.cli.node;
 
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
@@ -56,7 +57,8 @@ final class NodeProcesses {
         builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
         Process process = builder.start();
         String where = " as process " + process.pid() + "; its log is " + log;
-        String ready = (config.broker() ? BrokerRegistration.CLIENT_LISTENER : BrokerRegistration.INTERNAL_LISTENER)
+        List<ClientListener> clients = config.listeners().clients();
+        String ready = (config.broker() ? clients.get(clients.size() - 1).name() : BrokerRegistration.INTERNAL_LISTENER)
                 + " listener on ";
         Clock clock = new SystemClock();
         long deadlineNanos = clock.nanos() + TimeUnit.SECONDS.toNanos(START_SECONDS);

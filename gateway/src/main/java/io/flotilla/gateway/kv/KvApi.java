@@ -11,6 +11,7 @@ import io.flotilla.broker.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
@@ -176,7 +177,7 @@ public final class KvApi {
         return CompletableFutures.allAsList(results)
                 .thenApply(all -> TxnBatchResponse.newBuilder()
                         .addAllResults(all)
-                        .setLeaderEndpoint(router.leaderEndpoint())
+                        .setLeaderEndpoint(router.leaderEndpoint(caller))
                         .build());
     }
 
@@ -238,16 +239,16 @@ public final class KvApi {
         access.requireReadOrWrite(caller);
         return call(KvRequest.newBuilder().setDescribe(DescribeStoreRequest.getDefaultInstance()), caller)
                 .thenApply(response -> response.getDescribe().toBuilder()
-                        .setLeaderEndpoint(router.leaderEndpoint())
-                        .addAllBrokerEndpoints(brokerEndpoints())
+                        .setLeaderEndpoint(router.leaderEndpoint(caller))
+                        .addAllBrokerEndpoints(brokerEndpoints(caller))
                         .build());
     }
 
-    private List<String> brokerEndpoints() {
+    private List<String> brokerEndpoints(CallContext caller) {
         return context.image().get().brokers().all().stream()
                 .filter(broker -> !broker.fenced())
-                .map(broker -> router.clientEndpoint(broker.brokerId()))
-                .filter(endpoint -> !endpoint.isEmpty())
+                .flatMap(broker -> broker.clientEndpoint(caller.clientListener()).stream())
+                .map(Endpoint::toString)
                 .toList();
     }
 

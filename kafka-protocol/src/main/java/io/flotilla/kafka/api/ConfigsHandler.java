@@ -114,7 +114,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                     TOPIC,
                     image.topics().byName().keySet(),
                     BROKER,
-                    LiveBroker.all(image).stream()
+                    LiveBroker.all(image, context.listener()).stream()
                             .map(broker -> Integer.toString(broker.id()))
                             .toList());
             for (byte type : List.of(GROUP, BROKER, TOPIC)) {
@@ -207,7 +207,11 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
             default -> BrokerConfigKey.named(key).map(BrokerConfigKey::validValues);
         };
         return dynamic.map(ValidValues::type)
-                .orElseGet(() -> context.settings().configTypes().getOrDefault(key, ConfigType.STRING));
+                .orElseGet(() -> context.settings()
+                        .configTypes()
+                        .getOrDefault(
+                                key.replaceFirst("^listener\\.name\\..+?\\.(?=ssl\\.|sasl\\.)", ""),
+                                ConfigType.STRING));
     }
 
     /** The old AlterConfigs replaces all of a resource's overrides. */

@@ -103,14 +103,18 @@ record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
         }
         return image.brokers()
                 .broker(brokerId)
-                .flatMap(LiveBroker::evenIfFenced)
+                .flatMap(broker -> LiveBroker.evenIfFenced(broker, context.listener()))
                 .map(broker -> new Coordinator()
                         .setKey(key)
                         .setErrorMessage(null)
                         .setNodeId(brokerId)
                         .setHost(broker.host())
                         .setPort(broker.port()))
-                .orElseGet(() -> failed(key, Errors.COORDINATOR_NOT_AVAILABLE, "the coordinator is not registered"));
+                .orElseGet(() -> failed(
+                        key,
+                        Errors.COORDINATOR_NOT_AVAILABLE,
+                        "the coordinator is not registered with listener "
+                                + context.listener().name()));
     }
 
     private static Coordinator failed(String key, FlotillaError error) {

@@ -18,6 +18,7 @@ import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.QuotaKey;
@@ -27,7 +28,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The parts of a broker that serve Kafka requests. References no Kafka class, so startup need not load any.
+ * The parts of a broker that serve one listener's Kafka requests. References no Kafka class, so startup need not load
+ * any.
  *
  * @param messages holds produced batches until they are appended
  * @param converters runs work that is too slow for an event loop, such as converting batches; not owned
@@ -70,6 +72,11 @@ public record KafkaContext(
     /** Logs a warning that quotes client input. */
     public void warn(String message) {
         warning.warn(Ascii.truncate(message, WARNING_CHARS_MAX, "..."));
+    }
+
+    /** The listener whose requests this context serves. */
+    ClientListener listener() {
+        return security.listener();
     }
 
     int brokerId() {

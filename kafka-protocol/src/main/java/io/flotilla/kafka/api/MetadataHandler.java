@@ -39,6 +39,7 @@ record MetadataHandler(KafkaContext context) {
     /** How long to wait for topic creation, or for the first metadata; without that, the connection is closed. */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    private static final short LISTENER_NOT_FOUND_VERSION = 6;
     private static final short TOPIC_ID_VERSION = 12;
 
     /** The most topics that one request creates; the client's retries create the rest. */
@@ -51,7 +52,7 @@ record MetadataHandler(KafkaContext context) {
                 MetadataResponseData response = cluster(image, body, caller);
                 image.topics().byName().values().stream()
                         .filter(topic -> context.authorizer().mayDescribeTopic(caller, topic.name()))
-                        .forEach(topic -> response.topics().add(topic(topic, image, body, caller)));
+                        .forEach(topic -> response.topics().add(topic(topic, image, request, caller)));
                 return response;
             });
         }
@@ -69,7 +70,7 @@ record MetadataHandler(KafkaContext context) {
                     MetadataResponseData response = cluster(now, body, caller);
                     topics.forEach(wanted -> response.topics()
                             .add(denied(wanted, caller)
-                                    .or(() -> find(wanted, now).map(topic -> topic(topic, now, body, caller)))
+                                    .or(() -> find(wanted, now).map(topic -> topic(topic, now, request, caller)))
                                     .orElseGet(() -> unknown(wanted, errors))));
                     return response;
                 }));
@@ -118,7 +119,7 @@ record MetadataHandler(KafkaContext context) {
         return image(caller).thenApply(image -> {
             image.brokers().all().stream()
                     .filter(broker -> !broker.fenced() || body.includeFencedBrokers())
-                    .flatMap(broker -> LiveBroker.evenIfFenced(broker).stream())
+                    .flatMap(broker -> LiveBroker.evenIfFenced(broker, context.listener()).stream())
                     .forEach(broker -> response.brokers()
                             .add(new DescribeClusterBroker()
                                     .setIsFenced(!isLive(image, broker.id()))
@@ -140,7 +141,7 @@ record MetadataHandler(KafkaContext context) {
     private MetadataResponseData cluster(MetadataImage image, MetadataRequestData body, CallContext caller) {
         var response =
                 new MetadataResponseData().setClusterId(image.clusterId()).setControllerId(controllerId(image));
-        LiveBroker.all(image)
+        LiveBroker.all(image, context.listener())
                 .forEach(broker -> response.brokers()
                         .add(new MetadataResponseBroker()
                                 .setNodeId(broker.id())
@@ -154,8 +155,8 @@ record MetadataHandler(KafkaContext context) {
 
     /** As in KRaft, this is a live broker and not the active controller, because clients send admin requests to it. */
     private int controllerId(MetadataImage image) {
-        return LiveBroker.find(image, context.brokerId())
-                .or(() -> LiveBroker.all(image).stream().findFirst())
+        return LiveBroker.find(image, context.brokerId(), context.listener())
+                .or(() -> LiveBroker.all(image, context.listener()).stream().findFirst())
                 .map(LiveBroker::id)
                 .orElse(-1);
     }
@@ -197,7 +198,7 @@ record MetadataHandler(KafkaContext context) {
     }
 
     private MetadataResponseTopic topic(
-            TopicImage topic, MetadataImage image, MetadataRequestData body, CallContext caller) {
+            TopicImage topic, MetadataImage image, KafkaRequest request, CallContext caller) {
         var described = new MetadataResponseTopic()
                 .setName(topic.name())
                 .setTopicId(TopicIds.toUuid(topic.id()))
@@ -209,7 +210,8 @@ record MetadataHandler(KafkaContext context) {
                     .partitions()
                     .add(new MetadataResponsePartition()
                             .setPartitionIndex(described.partitions().size())
-                            .setErrorCode((led ? Errors.NONE : Errors.LEADER_NOT_AVAILABLE).code())
+                            .setErrorCode(
+                                    (led ? Errors.NONE : leaderError(image, state.leader(), request.version())).code())
                             .setLeaderId(led ? state.leader() : PartitionState.NO_LEADER)
                             .setLeaderEpoch(state.leaderEpoch())
                             .setReplicaNodes(replicas)
@@ -218,13 +220,24 @@ record MetadataHandler(KafkaContext context) {
                                     .filter(id -> !isLive(image, id))
                                     .toList()));
         }
-        return body.includeTopicAuthorizedOperations()
+        return request.body(MetadataRequestData.class).includeTopicAuthorizedOperations()
                 ? described.setTopicAuthorizedOperations(
                         AuthorizedOperations.of(Resource.topic(topic.name()), context, caller))
                 : described;
     }
 
-    private static boolean isLive(MetadataImage image, int brokerId) {
-        return LiveBroker.find(image, brokerId).isPresent();
+    /** The error of a partition whose leader is not live on this listener. */
+    private static Errors leaderError(MetadataImage image, int leaderId, short version) {
+        boolean lacksListener = image.brokers()
+                .broker(leaderId)
+                .filter(leader -> !leader.fenced())
+                .isPresent();
+        return lacksListener && version >= LISTENER_NOT_FOUND_VERSION
+                ? Errors.LISTENER_NOT_FOUND
+                : Errors.LEADER_NOT_AVAILABLE;
+    }
+
+    private boolean isLive(MetadataImage image, int brokerId) {
+        return LiveBroker.find(image, brokerId, context.listener()).isPresent();
     }
 }

@@ -325,7 +325,7 @@ final class PendingFetch {
         partitions.stream()
                 .map(partition -> partition.response.currentLeader().leaderId())
                 .distinct()
-                .flatMap(id -> LiveBroker.find(context.image(), id).stream())
+                .flatMap(id -> LiveBroker.find(context.image(), id, context.listener()).stream())
                 .forEach(broker -> response.nodeEndpoints()
                         .add(new FetchResponseData.NodeEndpoint()
                                 .setNodeId(broker.id())

@@ -169,7 +169,7 @@ final class ProduceHandler {
         appends.stream()
                 .map(append -> append.result.currentLeader().leaderId())
                 .distinct()
-                .flatMap(id -> LiveBroker.find(context.image(), id).stream())
+                .flatMap(id -> LiveBroker.find(context.image(), id, context.listener()).stream())
                 .forEach(broker -> response.nodeEndpoints()
                         .add(new ProduceResponseData.NodeEndpoint()
                                 .setNodeId(broker.id())

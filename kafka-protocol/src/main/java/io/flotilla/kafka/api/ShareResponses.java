@@ -82,10 +82,11 @@ final class ShareResponses {
             var hint = partition(id).currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
             image.topics()
                     .partition(id)
-                    .ifPresent(state -> LiveBroker.find(image, state.leader()).ifPresent(leader -> {
-                        hint.setLeaderId(leader.id()).setLeaderEpoch(state.leaderEpoch());
-                        leaders.put(leader.id(), leader);
-                    }));
+                    .ifPresent(state -> LiveBroker.find(image, state.leader(), context.listener())
+                            .ifPresent(leader -> {
+                                hint.setLeaderId(leader.id()).setLeaderEpoch(state.leaderEpoch());
+                                leaders.put(leader.id(), leader);
+                            }));
         }
     }
 

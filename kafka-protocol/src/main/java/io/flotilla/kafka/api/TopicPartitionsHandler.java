@@ -94,11 +94,10 @@ record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallCo
         return response;
     }
 
-    private static DescribeTopicPartitionsResponsePartition partition(
-            int index, PartitionState state, MetadataImage image) {
+    private DescribeTopicPartitionsResponsePartition partition(int index, PartitionState state, MetadataImage image) {
         return new DescribeTopicPartitionsResponsePartition()
                 .setPartitionIndex(index)
-                .setLeaderId(LiveBroker.find(image, state.leader())
+                .setLeaderId(LiveBroker.find(image, state.leader(), context.listener())
                         .map(LiveBroker::id)
                         .orElse(PartitionState.NO_LEADER))
                 .setLeaderEpoch(state.leaderEpoch())
@@ -107,7 +106,8 @@ record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallCo
                 .setEligibleLeaderReplicas(state.elr())
                 .setLastKnownElr(List.of())
                 .setOfflineReplicas(state.replicaIds().stream()
-                        .filter(id -> LiveBroker.find(image, id).isEmpty())
+                        .filter(id ->
+                                LiveBroker.find(image, id, context.listener()).isEmpty())
                         .toList());
     }
 }

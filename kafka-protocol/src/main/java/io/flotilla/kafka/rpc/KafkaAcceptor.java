@@ -6,11 +6,12 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.concurrent.ImmediateEventExecutor;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Takes over the connections of the client listener that speak Kafka's protocol. Thread-safe. */
+/** Takes over the connections of a client listener that speak Kafka's protocol. Thread-safe. */
 public final class KafkaAcceptor implements Consumer<Channel> {
     private final KafkaContext context;
     private final long idleMs;
@@ -46,8 +47,12 @@ public final class KafkaAcceptor implements Consumer<Channel> {
      *
      * @return the number of connections that are still open after the timeout
      */
-    public int drain(long timeoutMs) throws InterruptedException {
-        draining = true;
+    public static int drain(List<KafkaAcceptor> acceptors, long timeoutMs) throws InterruptedException {
+        ChannelGroup channels = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
+        for (KafkaAcceptor acceptor : acceptors) {
+            acceptor.draining = true;
+            channels.addAll(acceptor.channels);
+        }
         var closed = new CountDownLatch(1);
         for (Channel channel : channels) {
             KafkaConnection connection = channel.pipeline().get(KafkaConnection.class);

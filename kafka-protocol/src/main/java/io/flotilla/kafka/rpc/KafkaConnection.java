@@ -333,8 +333,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
      * Throws a FlotillaException, which closes the connection, unless the client is authenticated and within its quota.
      */
     private CallContext admit(int requestBytes) {
-        var caller = new CallContext(
-                session.principal(), clientId, host, broker.data().listener(), Long.MAX_VALUE, "");
+        var caller = CallContext.ofClient(
+                session.principal(), clientId, host, broker.security().listener());
         broker.security().admit(channel, caller);
         if (lastWasProduce) {
             mute(broker.security().quotas().record(caller, QuotaKey.Type.PRODUCER_BYTE_RATE, requestBytes));

@@ -13,6 +13,7 @@ import io.flotilla.broker.security.TokenVerifier;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.Replay;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.ScramMechanism;
 import io.flotilla.model.security.ScramUser;
@@ -179,7 +180,8 @@ class SaslSessionTest {
         SSLEngine tls = SSLContext.getDefault().createSSLEngine();
         tls.setUseClientMode(false);
         channel.pipeline().addLast(new SslHandler(tls));
-        var security = new ClientSecurity(authenticator, Authorizer.DISABLED, new ClientQuotas(Optional::empty, clock));
+        var security = new ClientSecurity(
+                ClientListener.DEFAULT, authenticator, Authorizer.DISABLED, new ClientQuotas(Optional::empty, clock));
         return new SaslSession(security, channel, clock, reauthMs);
     }
 

@@ -1,5 +1,7 @@
 package io.flotilla.model.call;
 
+import io.flotilla.model.id.ClientListener;
+
 /**
  * The caller, listener and deadline of a request.
  *
@@ -9,14 +11,32 @@ package io.flotilla.model.call;
  * @param listener name of the listener that received the request
  * @param deadlineNanos on the clock of {@link io.flotilla.model.time.Clock#nanos()}; Long.MAX_VALUE for none
  * @param traceId the caller's trace id; may be empty
+ * @param clientListener selects the broker addresses in responses
  */
 public record CallContext(
-        String principal, String clientId, String host, String listener, long deadlineNanos, String traceId) {
+        String principal,
+        String clientId,
+        String host,
+        String listener,
+        long deadlineNanos,
+        String traceId,
+        ClientListener clientListener) {
     /** Principal of a caller that did not authenticate. */
     public static final String ANONYMOUS = "anonymous";
 
     /** Principal of the broker itself. No client can have it, since theirs start with "User:". */
     public static final String INTERNAL = "flotilla";
+
+    /** A caller that gets the addresses of the brokers' default client listeners. */
+    public CallContext(
+            String principal, String clientId, String host, String listener, long deadlineNanos, String traceId) {
+        this(principal, clientId, host, listener, deadlineNanos, traceId, ClientListener.DEFAULT);
+    }
+
+    /** A caller on a client listener, without a deadline or trace. */
+    public static CallContext ofClient(String principal, String clientId, String host, ClientListener listener) {
+        return new CallContext(principal, clientId, host, listener.name(), Long.MAX_VALUE, "", listener);
+    }
 
     /** The context of work that the process starts by itself. */
     public static CallContext internal(String origin) {
@@ -32,6 +52,6 @@ public record CallContext(
     public CallContext until(long otherDeadlineNanos) {
         return deadlineNanos != Long.MAX_VALUE && deadlineNanos - otherDeadlineNanos < 0
                 ? this
-                : new CallContext(principal, clientId, host, listener, otherDeadlineNanos, traceId);
+                : new CallContext(principal, clientId, host, listener, otherDeadlineNanos, traceId, clientListener);
     }
 }

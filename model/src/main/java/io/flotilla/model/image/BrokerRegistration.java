@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
@@ -7,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -38,10 +40,16 @@ public record BrokerRegistration(
         boolean fenced,
         boolean shuttingDown,
         boolean directoryMissing) {
-    /** Name of the listener for clients. */
+    /** The name under which every broker registers its default client listener, besides that listener's own name. */
     public static final String CLIENT_LISTENER = "CLIENT";
+
+    /** Name of the listener on which a controller that joined the quorum later serves Raft. */
+    public static final String RAFT_LISTENER = "RAFT";
     /** Name of the listener for brokers and controllers. */
     public static final String INTERNAL_LISTENER = "INTERNAL";
+
+    private static final Set<String> BUILT_IN_LISTENERS = Set.of(CLIENT_LISTENER, INTERNAL_LISTENER, RAFT_LISTENER);
+
     /** Enough to reject delayed registrations, since no request stays in flight across this many restarts. */
     public static final int PREVIOUS_INCARNATIONS_MAX = 16;
 
@@ -58,6 +66,19 @@ public record BrokerRegistration(
 
     public Optional<Endpoint> listener(String name) {
         return Optional.ofNullable(listeners.get(name));
+    }
+
+    /**
+     * Where a client of another broker's listener reaches this broker: at its listener of the same name. Without one,
+     * its default listener serves if the other broker has a single listener, or if the client uses the other's default
+     * and this broker registered no names, as 0.2.0 does.
+     */
+    public Optional<Endpoint> clientEndpoint(ClientListener listener) {
+        return listener(listener.name())
+                .or(() -> listener.isOnly()
+                                || (listener.isDefault() && BUILT_IN_LISTENERS.containsAll(listeners.keySet()))
+                        ? listener(CLIENT_LISTENER)
+                        : Optional.empty());
     }
 
     /** Unfencing clears {@code directoryMissing}, because the broker has reported its lost logs by then. */

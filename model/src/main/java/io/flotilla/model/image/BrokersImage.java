@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import java.util.Collection;
 import java.util.List;
@@ -18,6 +19,14 @@ public record BrokersImage(PMap<Integer, BrokerRegistration> byId) {
     /** Where other brokers reach this one; empty if it is not registered. */
     public Optional<Endpoint> internalEndpoint(int id) {
         return broker(id).flatMap(broker -> broker.listener(BrokerRegistration.INTERNAL_LISTENER));
+    }
+
+    /** Where a client of the listener reaches a broker, as host:port; empty if it is unknown or lacks the listener. */
+    public String clientEndpoint(int id, ClientListener listener) {
+        return broker(id)
+                .flatMap(broker -> broker.clientEndpoint(listener))
+                .map(Endpoint::toString)
+                .orElse("");
     }
 
     public Collection<BrokerRegistration> all() {

@@ -1,5 +1,6 @@
 package io.flotilla.model.wire;
 
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
@@ -18,12 +19,11 @@ import io.flotilla.proto.v1.Topic;
 public final class ClusterViews {
     private ClusterViews() {}
 
-    public static Broker broker(BrokerRegistration broker, BrokerConfigsImage configs) {
+    public static Broker broker(BrokerRegistration broker, BrokerConfigsImage configs, ClientListener listener) {
         return Broker.newBuilder()
                 .setId(broker.brokerId())
-                .setEndpoint(broker.listener(BrokerRegistration.CLIENT_LISTENER)
-                        .map(Endpoint::toString)
-                        .orElse(""))
+                .setEndpoint(
+                        broker.clientEndpoint(listener).map(Endpoint::toString).orElse(""))
                 .setRack(broker.rack().orElse(""))
                 .setFenced(broker.fenced())
                 .setEpoch(broker.epoch())

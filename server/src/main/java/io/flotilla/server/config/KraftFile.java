@@ -30,10 +30,14 @@ final class KraftFile {
 
     static final String PROTOCOL_MAP = "listener.security.protocol.map";
 
+    /** Whether clients may use an inter-broker listener that is not the only one. Valid only in a Kafka file. */
+    static final String INTER_BROKER_CLIENTS = "inter.broker.listener.clients.enable";
+
     /** Keys that only Kafka has, or whose syntax differs in Kafka. */
     static final List<String> KEYS = List.of(
             CONTROLLER_LISTENER_NAMES,
             PROTOCOL_MAP,
+            INTER_BROKER_CLIENTS,
             "inter.broker.listener.name",
             "security.inter.broker.protocol",
             StorageBootstrap.STANDALONE,
@@ -47,6 +51,7 @@ final class KraftFile {
     private static final int HTTP_PORT_OFFSET = 2_000;
 
     private static final String PLAINTEXT = "PLAINTEXT";
+    private static final String SASL_PLAINTEXT = "SASL_PLAINTEXT";
     private static final String WILDCARD = "0.0.0.0";
     private static final String VOTERS = ServerKey.CONTROLLER_QUORUM_VOTERS.key();
     private static final String BOOTSTRAP = ServerKey.CONTROLLER_QUORUM_BOOTSTRAP_SERVERS.key();
@@ -59,8 +64,8 @@ final class KraftFile {
     private final Map<String, Endpoint> advertised = new LinkedHashMap<>();
     private final Map<Integer, Endpoint> voters;
 
-    /** Kafka's name of the client listener; empty on a controller-only node. */
-    private String clientListener = "";
+    /** Flotilla's name of each client listener, by Kafka's name; empty on a controller-only node. */
+    private final Map<String, String> clients = new LinkedHashMap<>();
 
     private KraftFile(Map<String, String> entries) {
         this.entries = entries;
@@ -81,10 +86,10 @@ final class KraftFile {
         }
         var file = new KraftFile(entries);
         Map<String, String> protocols = file.protocols();
-        file.mapListeners();
+        file.mapListeners(protocols);
         file.mapQuorum();
         String protocolMap = file.protocolMap(protocols);
-        file.notes.addAll(new KraftSecurity(entries, protocols, file.clientListener)
+        file.notes.addAll(new KraftSecurity(entries, protocols, file.clients)
                 .translate(mappedProtocols(entries).keySet()));
         KEYS.forEach(entries::remove);
         if (!protocolMap.isEmpty()) {
@@ -134,10 +139,10 @@ final class KraftFile {
             boolean plainByDefault = controllerNames().contains(name) && !secure; // as in Kafka
             String protocol = protocols.getOrDefault(name, plainByDefault ? PLAINTEXT : name);
             resolved.put(name, protocol);
-            if (!protocol.matches("PLAINTEXT|SSL|SASL_SSL")) {
+            if (!protocol.matches("(SASL_)?(PLAINTEXT|SSL)")) {
                 throw new IllegalArgumentException(
-                        "listeners: " + name + " is not mapped to PLAINTEXT, SSL or SASL_SSL in " + PROTOCOL_MAP
-                                + ", and Flotilla never ignores a security setting");
+                        "listeners: " + name + " is not mapped to PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL in "
+                                + PROTOCOL_MAP + ", and Flotilla never ignores a security setting");
             }
         }
         for (String name : kafkaAdvertised.keySet()) {
@@ -151,7 +156,15 @@ final class KraftFile {
 
     /** Derives the protocol map. The controller and inter-broker listeners become one, so they must agree on TLS. */
     private String protocolMap(Map<String, String> protocols) {
-        Set<Boolean> tls = Stream.concat(controllerNames().stream(), Stream.of(interBroker(entries)))
+        for (String name : nodeListeners(entries)) {
+            if (SASL_PLAINTEXT.equals(protocols.get(name))) {
+                throw new IllegalArgumentException("listeners: nodes would connect on " + name
+                        + ", which is SASL_PLAINTEXT. They authenticate only with certificates, and "
+                        + KraftSecurity.NEVER_IGNORED
+                        + "; give the controller and inter-broker listeners TLS, or PLAINTEXT on a private network");
+            }
+        }
+        Set<Boolean> tls = nodeListeners(entries).stream()
                 .filter(protocols::containsKey)
                 .map(name -> !PLAINTEXT.equals(protocols.get(name)))
                 .collect(Collectors.toSet());
@@ -163,22 +176,38 @@ final class KraftFile {
                             + " Flotilla has one listener for both, and never ignores a security setting;"
                             + " give both TLS");
         }
-        String client = protocols.getOrDefault(clientListener, PLAINTEXT);
         boolean internal = tls.contains(true);
+        List<String> mappings = new ArrayList<>();
+        clients.forEach((kafkaName, name) -> {
+            String protocol = protocols.getOrDefault(kafkaName, PLAINTEXT);
+            if (!name.equals(protocol)) {
+                mappings.add(name + ":" + protocol);
+            }
+        });
         if (!internal) {
-            checkPlaintextPeers(client);
+            checkPlaintextPeers(protocols);
+        } else if (clients.isEmpty()) {
+            mappings.add("HTTP:SSL");
         }
-        return client.equals(PLAINTEXT) && !internal
-                ? ""
-                : (clientListener.isEmpty() ? "HTTP:SSL" : "CLIENT:" + client) + ",INTERNAL:"
-                        + (internal ? "SSL" : PLAINTEXT);
+        if (protocols.containsValue(SASL_PLAINTEXT) && !protocols.containsKey(ListenerList.HTTP)) {
+            // SCRAM is of no use to a scraper, so such a file may give the HTTP listener another protocol.
+            Optional.ofNullable(mappedProtocols(entries).get(ListenerList.HTTP))
+                    .ifPresent(protocol -> mappings.add("HTTP:" + protocol));
+        }
+        if (internal) {
+            mappings.add("INTERNAL:SSL");
+        }
+        return String.join(",", mappings);
     }
 
     /** A plaintext INTERNAL listener gives anyone full access, so this rejects a file that is stricter in Kafka. */
-    private void checkPlaintextPeers(String clientProtocol) {
-        if (!clientProtocol.equals(PLAINTEXT) && !kafkaBound.containsKey(interBroker(entries))) {
+    private void checkPlaintextPeers(Map<String, String> protocols) {
+        List<String> secured = clients.keySet().stream()
+                .filter(name -> !PLAINTEXT.equals(protocols.get(name)))
+                .toList();
+        if (!secured.isEmpty() && !kafkaBound.containsKey(interBroker(entries))) {
             throw new IllegalArgumentException("inter.broker.listener.name must name one of listeners: otherwise nodes"
-                    + " would bypass " + clientListener + " in plaintext, and " + KraftSecurity.NEVER_IGNORED);
+                    + " would bypass " + secured.get(0) + " in plaintext, and " + KraftSecurity.NEVER_IGNORED);
         }
         if (!text(ServerKey.AUTHORIZER_CLASS_NAME.key()).isEmpty()
                 && !list(text(ServerKey.SUPER_USERS.key()).replace(';', ',')).contains("User:ANONYMOUS")) {
@@ -191,37 +220,50 @@ final class KraftFile {
         }
     }
 
+    /** The names of the listeners on which Kafka's nodes connect to each other. */
+    static List<String> nodeListeners(Map<String, String> entries) {
+        return list(upper(entries.getOrDefault(CONTROLLER_LISTENER_NAMES, "") + "," + interBroker(entries)));
+    }
+
     /** The name of the listener between brokers. */
     static String interBroker(Map<String, String> entries) {
         return upper(entries.getOrDefault(
                 "inter.broker.listener.name", entries.getOrDefault("security.inter.broker.protocol", PLAINTEXT)));
     }
 
-    private void mapListeners() {
+    private void mapListeners(Map<String, String> protocols) {
         List<String> names = new ArrayList<>(kafkaBound.keySet());
         Optional<String> controller =
                 controllerNames().stream().filter(names::contains).findFirst();
         names.removeAll(controllerNames());
         String interBroker = interBroker(entries);
-        boolean separate = names.size() == 2 && names.remove(interBroker);
-        if (names.size() > 1) {
-            throw new IllegalArgumentException(
-                    "listeners has " + names + " for clients; Flotilla has one client listener");
+        boolean separate = names.size() > 1 && names.contains(interBroker);
+        boolean reserved = separate && !interBrokerServesClients(names, protocols, controller.isPresent());
+        if (separate) {
+            names.remove(interBroker);
         }
-        clientListener = String.join("", names);
-        names.forEach(name -> map(name, BrokerRegistration.CLIENT_LISTENER, 0));
+        if (separate && !reserved) {
+            names.add(interBroker); // last, because the first listener is the default one
+        }
+        for (String name : names) {
+            boolean taken = ListenerList.RESERVED.contains(name)
+                    || (separate && name.equals(interBroker) && name.equals(BrokerRegistration.CLIENT_LISTENER));
+            clients.put(name, taken ? "KAFKA_" + name : name);
+        }
+        clients.forEach((kafkaName, name) -> map(kafkaName, name, 0));
         if (controller.isPresent()) {
             map(controller.get(), BrokerRegistration.INTERNAL_LISTENER, 0);
             map(controller.get(), NodeConfig.RAFT_LISTENER, PEER_PORT_OFFSET);
-        } else if (separate) {
-            map(interBroker, BrokerRegistration.INTERNAL_LISTENER, 0);
-        } else {
-            names.forEach(name -> map(name, BrokerRegistration.INTERNAL_LISTENER, PEER_PORT_OFFSET));
+        } else if (separate || !names.isEmpty()) {
+            map(
+                    separate ? interBroker : names.get(0),
+                    BrokerRegistration.INTERNAL_LISTENER,
+                    reserved ? 0 : PEER_PORT_OFFSET);
         }
         notes.add("Kafka's listeners " + kafkaBound.keySet() + " become " + format(bound, "://"));
-        if (separate) {
-            notes.add(
-                    "clients cannot use the inter-broker listener " + interBroker + "; point them at " + names.get(0));
+        if (reserved) {
+            notes.add("clients cannot use the inter-broker listener " + interBroker + "; point them at " + names.get(0)
+                    + ", or set " + INTER_BROKER_CLIENTS + "=true");
         }
         Endpoint internal = bound.get(BrokerRegistration.INTERNAL_LISTENER);
         if (internal != null && !entries.containsKey(ServerKey.HTTP_LISTENER.key())) {
@@ -229,6 +271,21 @@ final class KraftFile {
                     ServerKey.HTTP_LISTENER.key(),
                     shifted(internal, HTTP_PORT_OFFSET).toString());
         }
+    }
+
+    /**
+     * As in Kafka it does, except in files with two listeners that 0.2.0 ran with it closed: there, opening it could
+     * bypass the other listener's TLS, and would move INTERNAL to another port on a broker-only node.
+     */
+    private boolean interBrokerServesClients(List<String> names, Map<String, String> protocols, boolean controller) {
+        String given = text(INTER_BROKER_CLIENTS);
+        if (!given.matches("(?i)|true|false")) {
+            throw new IllegalArgumentException(INTER_BROKER_CLIENTS + "=" + given + ": must be true or false");
+        }
+        Set<String> used = names.stream().map(protocols::get).collect(Collectors.toSet());
+        return given.isEmpty()
+                ? names.size() > 2 || used.contains(SASL_PLAINTEXT) || (controller && used.equals(Set.of(PLAINTEXT)))
+                : Boolean.parseBoolean(given);
     }
 
     private void map(String kafkaName, String name, int portOffset) {

@@ -1,15 +1,17 @@
 package io.flotilla.server.config;
 
+import io.flotilla.broker.security.Authenticator;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -19,7 +21,7 @@ import java.util.stream.Stream;
 final class KraftSecurity {
     static final String NEVER_IGNORED = "Flotilla never ignores a security setting";
 
-    private static final String PREFIX = "listener.name.";
+    private static final String MECHANISMS = ServerKey.SASL_ENABLED_MECHANISMS.key();
     private static final String CLIENT_AUTH = ServerKey.SSL_CLIENT_AUTH.key();
     private static final String CERTIFICATE_LOGIN = ServerKey.SASL_CERTIFICATE_LOGIN_ENABLE.key();
     private static final String REAUTH = ServerKey.CONNECTIONS_MAX_REAUTH_MS.key();
@@ -30,10 +32,6 @@ final class KraftSecurity {
     private static final Pattern LISTENER_KEY = Pattern.compile(
             "(?:(scram-sha-256|scram-sha-512|plain|oauthbearer)\\.(?!ssl\\.))?((?:ssl|sasl|principal)\\..*|" + REAUTH
                     + ")");
-
-    private static final List<ServerKey> STORE_KEYS = Stream.of(ServerKey.values())
-            .filter(key -> key.key().matches("ssl\\.(keystore|truststore|key)\\..*"))
-            .toList();
 
     /** Keys that Flotilla does not have, with the values for which it is at least as strict as Kafka. */
     private static final List<Redundant> REDUNDANT = List.of(
@@ -74,7 +72,14 @@ final class KraftSecurity {
 
     private final Map<String, String> entries;
     private final Map<String, String> protocols;
-    private final String client;
+    private final Map<String, String> clients;
+
+    /** Entries with the prefix of Flotilla's name for a listener; kept apart until all of Kafka's are read. */
+    private final Map<String, String> translated = new LinkedHashMap<>();
+
+    /** For keys that all SASL listeners share here, the value that each listener sets for itself. */
+    private final Map<String, Map<String, String>> sharedKeys = new TreeMap<>();
+
     private final List<String> notes = new ArrayList<>();
 
     private record Redundant(String keyPattern, String valuePattern, String reason) {}
@@ -84,12 +89,12 @@ final class KraftSecurity {
 
     /**
      * @param protocols of the listeners that this node binds or connects to, by Kafka's name in upper case
-     * @param client the name of the client listener; empty on a controller-only node
+     * @param clients Flotilla's name of each client listener, by Kafka's name; empty on a controller-only node
      */
-    KraftSecurity(Map<String, String> entries, Map<String, String> protocols, String client) {
+    KraftSecurity(Map<String, String> entries, Map<String, String> protocols, Map<String, String> clients) {
         this.entries = entries;
         this.protocols = protocols;
-        this.client = client;
+        this.clients = clients;
     }
 
     /**
@@ -99,10 +104,10 @@ final class KraftSecurity {
      * @throws IllegalArgumentException with a message that starts with the key at fault
      */
     List<String> translate(Collection<String> mapped) {
-        if (protocols.keySet().stream().anyMatch(this::usesTls)) {
+        if (protocols.values().stream().anyMatch(protocol -> !protocol.equals("PLAINTEXT"))) {
             List.copyOf(entries.keySet()).forEach(name -> dropIfRedundant(name, name));
         }
-        if ("SASL_SSL".equals(protocols.get(client))) {
+        if (!clientsWith("SASL_SSL").isEmpty()) {
             requireSasl();
         }
         mergeStores();
@@ -113,7 +118,11 @@ final class KraftSecurity {
         // A mechanism's value overrides its listener's.
         prefixed.stream().filter(entry -> !entry.forMechanism()).forEach(this::translate);
         prefixed.stream().filter(Prefixed::forMechanism).forEach(this::translate);
-        if ("SASL_SSL".equals(protocols.get(client)) && !entries.containsKey(ServerKey.SASL_ENABLED_MECHANISMS.key())) {
+        mergeSharedKeys();
+        entries.putAll(translated);
+        if (clientsWith("SASL_.*").stream()
+                .anyMatch(
+                        name -> !entries.containsKey(MECHANISMS) && !entries.containsKey(ownName(name, MECHANISMS)))) {
             notes.add("sasl.enabled.mechanisms is not set: Flotilla's mechanisms replace Kafka's default, GSSAPI");
         }
         return notes;
@@ -128,28 +137,56 @@ final class KraftSecurity {
             notes.add("derived " + CERTIFICATE_LOGIN + "=false: as in Kafka, every client needs a password or a token");
         }
         if (entries.getOrDefault(CERTIFICATE_LOGIN, "").trim().equals("false") && entries.containsKey(CLIENT_AUTH)) {
-            drop(CLIENT_AUTH, "as in Kafka, a SASL_SSL listener takes only " + prefix(client) + CLIENT_AUTH);
+            List<String> sasl = clientsWith("SASL_SSL");
+            if (clientsWith("SSL").isEmpty()) {
+                drop(CLIENT_AUTH, "as in Kafka, a SASL_SSL listener takes only " + prefix(sasl.get(0)) + CLIENT_AUTH);
+            } else {
+                sasl.forEach(name -> entries.putIfAbsent(prefix(name) + CLIENT_AUTH, "none"));
+            }
         }
     }
 
-    /** All listeners share one key store and trust store here, so per-listener store settings must be equal. */
+    /**
+     * The controller and inter-broker listeners become one, so their stores must be equal; they become the unprefixed
+     * ones. A client listener whose stores differ from those gets its own keys.
+     */
     private void mergeStores() {
-        for (ServerKey key : STORE_KEYS) {
+        List<String> tls = protocols.keySet().stream().filter(this::usesTls).toList();
+        List<String> nodes =
+                tls.stream().filter(KraftFile.nodeListeners(entries)::contains).toList();
+        for (ServerKey key : ListenerKey.STORE_KEYS) {
             String shared = entries.getOrDefault(key.key(), key.defaultValue().orElse(""));
-            Set<String> values = new TreeSet<>();
-            List<String> names = new ArrayList<>();
-            for (String listener : protocols.keySet()) {
-                String name = prefix(listener) + key.key();
-                if (usesTls(listener)) {
-                    values.add(entries.getOrDefault(name, shared).trim());
-                    Optional.ofNullable(entries.remove(name)).ifPresent(value -> names.add(name));
-                }
-            }
-            if (values.size() > 1) {
-                throw new IllegalArgumentException(names.get(0) + " differs between the TLS listeners, which share one"
+            List<String> given = tls.stream()
+                    .map(listener -> prefix(listener) + key.key())
+                    .filter(entries::containsKey)
+                    .toList();
+            Map<String, String> values = tls.stream()
+                    .collect(Collectors.toMap(
+                            listener -> listener,
+                            listener -> entries.getOrDefault(prefix(listener) + key.key(), shared)
+                                    .trim()));
+            List<String> merged = (nodes.isEmpty() ? tls.stream().limit(1) : nodes.stream())
+                    .map(values::get)
+                    .distinct()
+                    .toList();
+            if (merged.size() > 1) {
+                throw new IllegalArgumentException(given.get(0) + " differs between " + nodes + ", which share one"
                         + " key store and one trust store here. " + NEVER_IGNORED + "; set only " + key.key());
             }
-            names.forEach(name -> rename(name, key.key(), values.iterator().next()));
+            if (given.isEmpty()) {
+                continue;
+            }
+            entries.put(key.key(), merged.get(0));
+            for (String listener : tls) {
+                String name = prefix(listener) + key.key();
+                String value = values.getOrDefault(listener, shared);
+                boolean wasGiven = entries.remove(name) != null;
+                if (!value.equals(merged.get(0)) && clients.containsKey(listener)) {
+                    translated.put(ownName(listener, key.key()), value);
+                } else if (wasGiven) {
+                    notes.add(name + " becomes " + key.key());
+                }
+            }
         }
     }
 
@@ -171,18 +208,50 @@ final class KraftSecurity {
         boolean login = key.startsWith("sasl.") || key.equals(CLIENT_AUTH) || key.equals(REAUTH);
         if (!protocols.containsKey(entry.listener())) {
             drop(entry.name(), "this node has no listener " + entry.listener());
-        } else if (!usesTls(entry.listener())) {
-            throw new IllegalArgumentException(entry.name() + " needs an SSL or SASL_SSL listener; " + NEVER_IGNORED);
-        } else if (login && !entry.listener().equals(client)) {
+        } else if (!usesTls(entry.listener()) && !(usesSasl(entry.listener()) && !key.startsWith("ssl."))) {
+            throw new IllegalArgumentException(entry.name() + " needs a listener with "
+                    + (key.startsWith("ssl.") ? "TLS" : "SASL") + "; " + NEVER_IGNORED);
+        } else if (login && !clients.containsKey(entry.listener())) {
             drop(entry.name(), NODES_USE_CERTIFICATES);
         } else if (key.equals("sasl.jaas.config") && value.contains("user_")) {
             throw new IllegalArgumentException(entry.name() + " lists users, and " + NEVER_IGNORED
                     + "; remove it, and create them with 'flotilla users --create'");
+        } else if (key.equals(REAUTH)) {
+            rename(entry.name(), key, entry.forMechanism() || clients.size() > 1 ? shortestReauth(value) : value);
         } else if (login && ServerKey.named(key).isPresent()) {
-            rename(entry.name(), key, entry.forMechanism() && key.equals(REAUTH) ? shortestReauth(value) : value);
+            if (clients.size() == 1) {
+                rename(entry.name(), key, value);
+            } else if (key.equals(CLIENT_AUTH) || key.equals(MECHANISMS)) {
+                entries.remove(entry.name());
+                translated.put(ownName(entry.listener(), key), value);
+            } else {
+                entries.remove(entry.name());
+                sharedKeys.computeIfAbsent(key, any -> new TreeMap<>()).put(entry.listener(), value);
+            }
         } else {
             dropIfRedundant(entry.name(), key);
         }
+    }
+
+    /** A node validates tokens in one way, so the listeners that accept them must agree. */
+    private void mergeSharedKeys() {
+        sharedKeys.forEach((key, own) -> {
+            Set<String> values = new TreeSet<>(own.values());
+            for (String listener : clientsWith("SASL_.*")) {
+                String mechanisms = translated.getOrDefault(
+                        ownName(listener, MECHANISMS), entries.getOrDefault(MECHANISMS, Authenticator.OAUTHBEARER));
+                if (!own.containsKey(listener)
+                        && (mechanisms.contains(Authenticator.OAUTHBEARER) || !key.startsWith("sasl.oauthbearer."))) {
+                    values.add(entries.getOrDefault(key, "").trim());
+                }
+            }
+            String name = prefix(own.keySet().iterator().next()) + key;
+            if (values.size() > 1) {
+                throw new IllegalArgumentException(name + " differs between the SASL listeners, which share it here. "
+                        + NEVER_IGNORED + "; set only " + key);
+            }
+            rename(name, key, values.iterator().next());
+        });
     }
 
     /** The shorter of this reauth limit and the current one; 0 is unlimited. Passes an invalid value through. */
@@ -215,15 +284,31 @@ final class KraftSecurity {
     }
 
     private boolean usesTls(String listener) {
-        return !"PLAINTEXT".equals(protocols.get(listener));
+        return protocols.getOrDefault(listener, "").endsWith("SSL");
+    }
+
+    private boolean usesSasl(String listener) {
+        return protocols.getOrDefault(listener, "").startsWith("SASL_");
+    }
+
+    private List<String> clientsWith(String protocolPattern) {
+        return clients.keySet().stream()
+                .filter(name -> protocols.getOrDefault(name, "").matches(protocolPattern))
+                .toList();
+    }
+
+    /** The key with the prefix of Flotilla's name for a client listener. */
+    private String ownName(String listener, String key) {
+        return prefix(clients.getOrDefault(listener, listener)) + key;
     }
 
     private static String prefix(String listener) {
-        return PREFIX + listener.toLowerCase(Locale.ROOT) + ".";
+        return ListenerKey.prefix(listener);
     }
 
     /** Whether a key is valid only in a KRaft file, where {@link #translate} handles it. */
     static boolean isKafkas(String name) {
-        return name.startsWith(PREFIX) || REDUNDANT.stream().anyMatch(rule -> name.matches(rule.keyPattern()));
+        return name.startsWith(ListenerKey.PREFIX)
+                || REDUNDANT.stream().anyMatch(rule -> name.matches(rule.keyPattern()));
     }
 }

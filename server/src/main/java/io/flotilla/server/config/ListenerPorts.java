@@ -21,7 +21,7 @@ final class ListenerPorts {
             Map<String, Endpoint> listeners, Roles roles, @Nullable Endpoint voter, List<String> problems) {
         Map<String, Endpoint> bound = new LinkedHashMap<>(listeners);
         if (!roles.broker()) {
-            bound.remove(BrokerRegistration.CLIENT_LISTENER);
+            bound.keySet().retainAll(ListenerList.RESERVED);
         }
         Endpoint internal = bound.get(BrokerRegistration.INTERNAL_LISTENER);
         if (voter != null && internal != null) {

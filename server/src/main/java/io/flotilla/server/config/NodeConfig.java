@@ -1,6 +1,7 @@
 package io.flotilla.server.config;
 
 import io.flotilla.broker.clock.BrokerClock;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.Durability;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -46,8 +48,9 @@ public record NodeConfig(
         List<Setting> settings,
         List<String> remarks) {
     /** The name of the Raft listener, which a controller that joins an existing quorum must configure. */
-    public static final String RAFT_LISTENER = "RAFT";
+    public static final String RAFT_LISTENER = BrokerRegistration.RAFT_LISTENER;
 
+    private static final String HIDDEN = "[hidden]";
     private static final String METADATA_FOLDER = "__metadata";
 
     /**
@@ -60,6 +63,20 @@ public record NodeConfig(
     public record Listeners(Map<String, Endpoint> bound, Map<String, Endpoint> advertised, Optional<Endpoint> http) {
         public Endpoint bound(String name) {
             return Optional.ofNullable(bound.get(name)).orElseThrow();
+        }
+
+        /** The client listeners, the default one first. */
+        public List<ClientListener> clients() {
+            return ListenerList.clients(bound);
+        }
+
+        /** What a broker registers. Controllers require CLIENT, and brokers of 0.2.0 look up no other name. */
+        public Map<String, Endpoint> registered() {
+            Map<String, Endpoint> registered = new TreeMap<>(advertised);
+            registered.put(
+                    BrokerRegistration.CLIENT_LISTENER,
+                    Objects.requireNonNull(advertised.get(clients().get(0).name())));
+            return registered;
         }
     }
 
@@ -224,12 +241,18 @@ public record NodeConfig(
     }
 
     private static List<Setting> settings(ServerProperties properties) {
-        return Arrays.stream(ServerKey.values())
-                .map(key -> new Setting(
-                        key.key(),
-                        key.isSecret() && properties.hasValue(key) ? "[hidden]" : properties.text(key),
-                        properties.isGiven(key)))
-                .toList();
+        List<Setting> settings = new ArrayList<>();
+        for (ServerKey key : ServerKey.values()) {
+            settings.add(new Setting(
+                    key.key(),
+                    key.isSecret() && properties.hasValue(key) ? HIDDEN : properties.text(key),
+                    properties.isGiven(key)));
+        }
+        properties
+                .listenerValues()
+                .forEach((key, value) ->
+                        settings.add(new Setting(key.name(), key.key().isSecret() ? HIDDEN : value, true)));
+        return List.copyOf(settings);
     }
 
     private static Storage storage(ServerProperties properties, List<Path> logDirs) {
@@ -293,17 +316,18 @@ public record NodeConfig(
             }
         });
         if (!bound.containsKey(BrokerRegistration.INTERNAL_LISTENER)) {
-            problems.add("listeners needs INTERNAL://host:port for traffic between brokers and controllers");
+            problems.add("listeners needs INTERNAL://host:port for traffic between brokers and controllers;"
+                    + " a Kafka file needs controller.listener.names");
         }
-        if (properties.isValid(ServerKey.PROCESS_ROLES)
-                && roles.broker()
-                && !bound.containsKey(BrokerRegistration.CLIENT_LISTENER)) {
+        List<String> clients =
+                ListenerList.clients(bound).stream().map(ClientListener::name).toList();
+        if (properties.isValid(ServerKey.PROCESS_ROLES) && roles.broker() && clients.isEmpty()) {
             problems.add("listeners needs CLIENT://host:port on a broker, for client connections");
         }
-        if (!roles.broker()
-                && properties.isGiven(ServerKey.LISTENERS)
-                && bound.containsKey(BrokerRegistration.CLIENT_LISTENER)) {
-            problems.add("listeners contains CLIENT on a controller-only node, which serves no clients; remove CLIENT");
+        if (!roles.broker() && properties.isGiven(ServerKey.LISTENERS) && !clients.isEmpty()) {
+            problems.add(
+                    "listeners contains a client listener on a controller-only node, which serves no clients; remove "
+                            + String.join(" and ", clients));
         }
         advertised.forEach((name, endpoint) -> {
             if (endpoint.isWildcard() && properties.isValid(ServerKey.ADVERTISED_LISTENERS)) {

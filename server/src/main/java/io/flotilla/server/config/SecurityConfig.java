@@ -1,63 +1,75 @@
 package io.flotilla.server.config;
 
 import com.google.common.base.Splitter;
-import com.google.common.collect.ImmutableSet;
 import io.flotilla.broker.security.Authenticator;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.client.internal.security.StoreFile;
+import io.flotilla.model.id.ClientListener;
+import io.flotilla.model.image.BrokerRegistration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 
 /**
  * A node's TLS, authentication and ACL settings.
  *
+ * @param stores those of the unprefixed keys, which INTERNAL and Raft use
+ * @param clients the settings of each client listener, the default one first
  * @param nodeSubject the attributes that mark a node's certificate, in the form of RFC 2253
- * @param tlsHosts the hosts that the TLS listeners advertise
- * @param mechanisms of a SASL_SSL listener
+ * @param tlsHosts for all stores in use, the hosts that their listeners advertise
  * @param certificateLogin whether a client certificate can replace SASL on a SASL_SSL listener
  */
 public record SecurityConfig(
         Protocols protocols,
-        StoreFile keyStore,
-        StoreFile trustStore,
-        String clientAuth,
+        Stores stores,
+        Map<ClientListener, ListenerSecurity> clients,
+        ListenerSecurity http,
         String nodeSubject,
-        Set<String> tlsHosts,
-        List<String> mechanisms,
+        Map<Stores, Set<String>> tlsHosts,
         boolean certificateLogin,
         Optional<Jwks> jwks,
         Authorizer.Settings acls) {
     static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
+    private static final String CLIENT = BrokerRegistration.CLIENT_LISTENER;
+    private static final String INTERNAL = BrokerRegistration.INTERNAL_LISTENER;
+    private static final ServerKey PROTOCOL_MAP = ServerKey.LISTENER_SECURITY_PROTOCOL_MAP;
+    private static final ServerKey MECHANISMS = ServerKey.SASL_ENABLED_MECHANISMS;
+
     /** A listener's security protocol, named as in Kafka. */
     public enum Protocol {
         PLAINTEXT,
         SSL,
+        SASL_PLAINTEXT,
         SASL_SSL;
 
+        static Optional<Protocol> named(String name) {
+            return Stream.of(values())
+                    .filter(protocol -> protocol.name().equals(name))
+                    .findFirst();
+        }
+
         public boolean isTls() {
-            return this != PLAINTEXT;
+            return this == SSL || this == SASL_SSL;
+        }
+
+        public boolean isSasl() {
+            return this == SASL_PLAINTEXT || this == SASL_SSL;
         }
     }
 
-    /** The listeners' protocols, and the phase of a migration from plaintext. */
-    public record Protocols(Protocol client, Protocol http, Protocol internal, String migrationPhase) {
-        public boolean usesTls() {
-            return client.isTls() || http.isTls() || internal.isTls();
-        }
-
-        /** The protocol of a gRPC listener; RAFT uses that of INTERNAL. */
-        Protocol of(String listener) {
-            return listener.equals("CLIENT") ? client : internal;
-        }
-
+    /** The protocol of INTERNAL and Raft, and the phase of a migration from plaintext. */
+    public record Protocols(Protocol internal, String migrationPhase) {
         public boolean acceptsPlaintext() {
             return !migrationPhase.equals("none");
         }
@@ -67,15 +79,85 @@ public record SecurityConfig(
         }
     }
 
+    /** A key store and a trust store. */
+    public record Stores(StoreFile keyStore, StoreFile trustStore) {
+        static Stores of(Function<ServerKey, String> values) {
+            UnaryOperator<String> byName =
+                    key -> values.apply(ServerKey.named(key).orElseThrow());
+            return new Stores(StoreFile.of(StoreFile.KEYSTORE, byName), StoreFile.of(StoreFile.TRUSTSTORE, byName));
+        }
+    }
+
+    /**
+     * What a client listener or the HTTP listener demands of its clients.
+     *
+     * @param mechanisms empty unless the protocol has SASL
+     */
+    public record ListenerSecurity(Protocol protocol, Stores stores, String clientAuth, List<String> mechanisms) {
+        /** PLAIN and OAUTHBEARER show their secret to the network, so without TLS they are never a default. */
+        static ListenerSecurity of(ServerProperties properties, String listener, Protocol protocol) {
+            boolean given = properties.listenerValues().containsKey(new ListenerKey(listener, MECHANISMS))
+                    || (properties.isGiven(MECHANISMS) && properties.isValid(MECHANISMS));
+            boolean tokens = !properties
+                    .text(ServerKey.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL)
+                    .isEmpty();
+            return new ListenerSecurity(
+                    protocol,
+                    Stores.of(key -> properties.text(listener, key)),
+                    properties.text(listener, ServerKey.SSL_CLIENT_AUTH),
+                    split(protocol.isSasl() ? properties.text(listener, MECHANISMS) : "", ',').stream()
+                            .filter(name -> given || protocol.isTls() || name.startsWith("SCRAM-"))
+                            .filter(name -> given || tokens || !name.equals(Authenticator.OAUTHBEARER))
+                            .distinct()
+                            .toList());
+        }
+    }
+
     /** The settings that validate bearer tokens. */
     public record Jwks(String url, String issuer, Set<String> audiences, String userClaim, int clockSkewSeconds) {}
 
     static SecurityConfig of(ServerProperties properties, NodeConfig.Listeners listeners) {
-        Map<String, Protocol> named = protocols(properties.text(ServerKey.LISTENER_SECURITY_PROTOCOL_MAP));
-        Protocol client = named.getOrDefault("CLIENT", Protocol.PLAINTEXT);
-        UnaryOperator<String> values =
-                key -> properties.text(ServerKey.named(key).orElseThrow());
-        Optional<Jwks> jwks = Optional.of(properties.text(ServerKey.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL))
+        Map<String, Protocol> named = protocols(properties.text(PROTOCOL_MAP));
+        Function<String, Protocol> protocol =
+                name -> named.getOrDefault(name, Protocol.named(name).orElse(Protocol.PLAINTEXT));
+        Map<ClientListener, ListenerSecurity> clients = new LinkedHashMap<>();
+        listeners
+                .clients()
+                .forEach(listener -> clients.put(
+                        listener, ListenerSecurity.of(properties, listener.name(), protocol.apply(listener.name()))));
+        String first =
+                clients.keySet().stream().map(ClientListener::name).findFirst().orElse(CLIENT);
+        var http = ListenerSecurity.of(properties, first, named.getOrDefault(ListenerList.HTTP, protocol.apply(first)));
+        var protocols = new Protocols(protocol.apply(INTERNAL), properties.text(ServerKey.SECURITY_MIGRATION_PHASE));
+        Stores stores = Stores.of(properties::text);
+        Map<Stores, Set<String>> tlsHosts = new LinkedHashMap<>();
+        listeners.advertised().forEach((name, endpoint) -> {
+            if (protocol.apply(ListenerList.RESERVED.contains(name) ? INTERNAL : name)
+                    .isTls()) {
+                tlsHosts.computeIfAbsent(Stores.of(key -> properties.text(name, key)), any -> new TreeSet<>())
+                        .add(endpoint.host());
+            }
+        });
+        if (http.protocol().isTls()) {
+            tlsHosts.putIfAbsent(http.stores(), Set.of());
+        }
+        return new SecurityConfig(
+                protocols,
+                stores,
+                clients,
+                http,
+                properties.text(ServerKey.SSL_NODE_SUBJECT),
+                tlsHosts,
+                properties.flag(ServerKey.SASL_CERTIFICATE_LOGIN_ENABLE),
+                jwks(properties),
+                new Authorizer.Settings(
+                        !properties.text(ServerKey.AUTHORIZER_CLASS_NAME).isEmpty(),
+                        Set.copyOf(split(properties.text(ServerKey.SUPER_USERS), ';')),
+                        properties.flag(ServerKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND)));
+    }
+
+    private static Optional<Jwks> jwks(ServerProperties properties) {
+        return Optional.of(properties.text(ServerKey.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL))
                 .filter(url -> !url.isEmpty())
                 .map(url -> new Jwks(
                         url,
@@ -83,66 +165,60 @@ public record SecurityConfig(
                         Set.copyOf(split(properties.text(ServerKey.SASL_OAUTHBEARER_EXPECTED_AUDIENCE), ',')),
                         properties.text(ServerKey.SASL_OAUTHBEARER_SUB_CLAIM_NAME),
                         properties.number(ServerKey.SASL_OAUTHBEARER_CLOCK_SKEW_SECONDS)));
-        var protocols = new Protocols(
-                client,
-                named.getOrDefault("HTTP", client),
-                named.getOrDefault("INTERNAL", Protocol.PLAINTEXT),
-                properties.text(ServerKey.SECURITY_MIGRATION_PHASE));
-        return new SecurityConfig(
-                protocols,
-                StoreFile.of(StoreFile.KEYSTORE, values),
-                StoreFile.of(StoreFile.TRUSTSTORE, values),
-                properties.text(ServerKey.SSL_CLIENT_AUTH),
-                properties.text(ServerKey.SSL_NODE_SUBJECT),
-                listeners.advertised().entrySet().stream()
-                        .filter(listener -> protocols.of(listener.getKey()).isTls())
-                        .map(listener -> listener.getValue().host())
-                        .collect(ImmutableSet.toImmutableSet()),
-                split(properties.text(ServerKey.SASL_ENABLED_MECHANISMS), ',').stream()
-                        .filter(name -> jwks.isPresent()
-                                || (properties.isGiven(ServerKey.SASL_ENABLED_MECHANISMS)
-                                        && properties.isValid(ServerKey.SASL_ENABLED_MECHANISMS))
-                                || !name.equals(Authenticator.OAUTHBEARER))
-                        .distinct()
-                        .toList(),
-                properties.flag(ServerKey.SASL_CERTIFICATE_LOGIN_ENABLE),
-                jwks,
-                new Authorizer.Settings(
-                        !properties.text(ServerKey.AUTHORIZER_CLASS_NAME).isEmpty(),
-                        Set.copyOf(split(properties.text(ServerKey.SUPER_USERS), ';')),
-                        properties.flag(ServerKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND)));
+    }
+
+    public boolean usesTls() {
+        return !tlsHosts.isEmpty();
+    }
+
+    public boolean usesSasl() {
+        return clientsAndHttp().anyMatch(listener -> listener.protocol().isSasl());
+    }
+
+    private Stream<ListenerSecurity> clientsAndHttp() {
+        return Stream.concat(clients.values().stream(), Stream.of(http));
     }
 
     /** Reports missing settings, and those that would have no effect. */
     void check(ServerProperties properties, List<String> problems) {
-        if (!properties.isValid(
-                ServerKey.LISTENERS, ServerKey.LISTENER_SECURITY_PROTOCOL_MAP, ServerKey.AUTHORIZER_CLASS_NAME)) {
+        if (!properties.isValid(ServerKey.LISTENERS, PROTOCOL_MAP, ServerKey.AUTHORIZER_CLASS_NAME)) {
             return;
         }
-        boolean sasl = protocols.client() == Protocol.SASL_SSL || protocols.http() == Protocol.SASL_SSL;
         boolean broker = properties.text(ServerKey.PROCESS_ROLES).contains("broker"); // nodes may share a file
+        if (broker) {
+            checkProtocolMap(protocols(properties.text(PROTOCOL_MAP)), problems);
+        }
+        properties.listenerValues().keySet().forEach(key -> checkPrefixed(key, problems));
         for (ServerKey key : ServerKey.values()) {
-            String missing = key.key().matches("ssl\\..*|security\\..*") && !protocols.usesTls()
+            String missing = key.key().matches("ssl\\..*|security\\..*") && !usesTls()
                     ? "an SSL or SASL_SSL listener"
-                    : key.key().startsWith("sasl.") && !sasl && broker
-                            ? "a SASL_SSL listener"
+                    : key.key().startsWith("sasl.") && !usesSasl() && broker
+                            ? "a SASL_SSL or SASL_PLAINTEXT listener"
                             : key == ServerKey.SUPER_USERS && !acls.enabled()
                                     ? ServerKey.AUTHORIZER_CLASS_NAME.key()
                                     : "";
             if (!missing.isEmpty()
                     && properties.isValid(key)
                     && !key.defaultValue().equals(Optional.of(properties.text(key)))) {
-                problems.add(key.key() + " needs " + missing + "; Flotilla never ignores a security setting");
+                problems.add(key.key() + " needs " + missing + "; " + KraftSecurity.NEVER_IGNORED);
             }
         }
-        if (protocols.usesTls() && !keyStore.isSet()) {
+        if (tlsHosts.keySet().stream().anyMatch(used -> !used.keyStore().isSet())) {
             problems.add("ssl.keystore.location must be set for a TLS listener");
         }
-        if ((protocols.internal().isTls() || (protocols.usesTls() && !clientAuth.equals("none")))
-                && !trustStore.isSet()) {
+        if ((protocols.internal().isTls() && !stores.trustStore().isSet())
+                || clientsAndHttp()
+                        .anyMatch(listener -> listener.protocol().isTls()
+                                && !listener.clientAuth().equals("none")
+                                && !listener.stores().trustStore().isSet())) {
             problems.add("ssl.truststore.location must name the CAs whose certificates this node accepts");
         }
-        if (mechanisms.contains(Authenticator.OAUTHBEARER)
+        if (clientsAndHttp()
+                .anyMatch(listener ->
+                        listener.protocol().isSasl() && listener.mechanisms().isEmpty())) {
+            problems.add(MECHANISMS.key() + " must name a mechanism for each SASL listener");
+        }
+        if (clientsAndHttp().anyMatch(listener -> listener.mechanisms().contains(Authenticator.OAUTHBEARER))
                 && jwks.filter(set ->
                                 !set.issuer().isEmpty() && !set.audiences().isEmpty())
                         .isEmpty()) {
@@ -151,32 +227,74 @@ public record SecurityConfig(
         }
     }
 
-    /** A warning if a listener accepts plaintext on a non-loopback address. */
+    /** A misspelled name must not leave a listener without the security that was meant for it. */
+    private void checkProtocolMap(Map<String, Protocol> named, List<String> problems) {
+        List<String> names = clients.keySet().stream().map(ClientListener::name).toList();
+        names.stream()
+                .filter(name -> !name.equals(CLIENT)
+                        && !named.containsKey(name)
+                        && Protocol.named(name).isEmpty())
+                .forEach(name -> problems.add(PROTOCOL_MAP.key() + " has no protocol for listener " + name + "; add "
+                        + name + ":PROTOCOL, with one of " + List.of(Protocol.values())));
+        named.forEach((name, protocol) -> {
+            if (!names.contains(name) && !ListenerList.RESERVED.contains(name) && !name.equals(protocol.name())) {
+                problems.add(PROTOCOL_MAP.key() + " maps " + name + ", but the client listeners are " + names
+                        + "; correct the name, or remove it");
+            }
+        });
+    }
+
+    private void checkPrefixed(ListenerKey key, List<String> problems) {
+        boolean sasl = key.key() == MECHANISMS;
+        boolean applies = clients.entrySet().stream()
+                .filter(client -> client.getKey().name().equals(key.listener()))
+                .map(client -> client.getValue().protocol())
+                .anyMatch(sasl ? Protocol::isSasl : Protocol::isTls);
+        if (!applies) {
+            problems.add(key.name() + " needs a client listener " + key.listener() + " with " + (sasl ? "SASL" : "TLS")
+                    + "; " + KraftSecurity.NEVER_IGNORED);
+        }
+    }
+
+    /** Warnings about listeners that accept plaintext on a non-loopback address. */
     public List<String> warnings(NodeConfig.Listeners listeners) {
+        Map<String, ListenerSecurity> byName = new TreeMap<>();
+        clients.forEach((listener, security) -> byName.put(listener.name(), security));
+        List<String> warnings = new ArrayList<>();
         List<String> open = new ArrayList<>();
         listeners.bound().forEach((name, endpoint) -> {
-            Protocol protocol = protocols.of(name);
-            if ((!protocol.isTls() || protocols.acceptsPlaintext())
-                    && !endpoint.host().matches("localhost|127\\..*|::1|\\[::1]")) {
+            ListenerSecurity client = byName.get(name);
+            Protocol protocol = client == null ? protocols.internal() : client.protocol();
+            if (endpoint.host().matches("localhost|127\\..*|::1|\\[::1]")) {
+                return;
+            }
+            if (client != null && protocol == Protocol.SASL_PLAINTEXT) {
+                boolean secrets = client.mechanisms().stream().anyMatch(each -> !each.startsWith("SCRAM-"));
+                warnings.add(name + "://" + endpoint + " is SASL_PLAINTEXT: "
+                        + (secrets ? "passwords, tokens and records" : "records") + " cross the network in clear text");
+            } else if (!protocol.isTls() || protocols.acceptsPlaintext()) {
                 open.add(name + "://" + endpoint);
             }
         });
-        return open.isEmpty()
-                ? List.of()
-                : List.of("plaintext is accepted on " + String.join(", ", open)
-                        + ": anyone who can connect can read and change data; see docs/operate/security.md");
+        if (!open.isEmpty()) {
+            warnings.add("plaintext is accepted on " + String.join(", ", open)
+                    + ": anyone who can connect can read and change data; see docs/operate/security.md");
+        }
+        return warnings;
     }
 
     private static Map<String, Protocol> protocols(String text) {
         Map<String, Protocol> protocols = new TreeMap<>();
         for (String mapping : split(text.toUpperCase(Locale.ROOT), ',')) {
-            if (!mapping.matches("(CLIENT|HTTP):(PLAINTEXT|SSL|SASL_SSL)|INTERNAL:(PLAINTEXT|SSL)")) {
+            String[] parts = mapping.split("\\s*:\\s*", 2);
+            Protocol protocol = Protocol.named(parts.length < 2 ? "" : parts[1])
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            "'" + mapping + "' must be NAME:PROTOCOL, with one of " + List.of(Protocol.values())));
+            if (parts[0].equals(NodeConfig.RAFT_LISTENER) || (parts[0].equals(INTERNAL) && protocol.isSasl())) {
                 throw new IllegalArgumentException("'" + mapping
-                        + "' must map CLIENT or HTTP to PLAINTEXT, SSL or SASL_SSL, or"
-                        + " INTERNAL to PLAINTEXT or SSL;" + " Kafka's listener names need controller.listener.names");
+                        + "' is invalid: INTERNAL is PLAINTEXT or SSL, and RAFT always has the same protocol");
             }
-            String[] parts = mapping.split(":", 2);
-            if (protocols.put(parts[0], Protocol.valueOf(parts[1])) != null) {
+            if (protocols.put(parts[0], protocol) != null) {
                 throw new IllegalArgumentException(parts[0] + " is listed twice");
             }
         }

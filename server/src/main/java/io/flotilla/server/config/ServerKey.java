@@ -25,8 +25,8 @@ public enum ServerKey {
             "listeners",
             "CLIENT://127.0.0.1:9092,INTERNAL://127.0.0.1:9093",
             ListenerList::defect,
-            "addresses to bind, as NAME://host:port; the names are CLIENT, INTERNAL and, on a "
-                    + "controller that joins a quorum, RAFT"),
+            "addresses to bind, as NAME://host:port: INTERNAL, RAFT on a controller that joins a quorum, and up to 16 "
+                    + "client listeners with any other names"),
     ADVERTISED_LISTENERS(
             "advertised.listeners",
             "",
@@ -57,8 +57,9 @@ public enum ServerKey {
             "listener.security.protocol.map",
             "",
             SecurityConfig::protocolsDefect,
-            "NAME:PROTOCOL,... for CLIENT and HTTP (PLAINTEXT, SSL or SASL_SSL) and INTERNAL (PLAINTEXT or "
-                    + "SSL); HTTP defaults to the protocol of CLIENT, and Raft uses that of INTERNAL"),
+            "NAME:PROTOCOL,... for the client listeners and HTTP (PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL) and "
+                    + "INTERNAL (PLAINTEXT or SSL); HTTP defaults to the protocol of the default client listener, and "
+                    + "Raft uses that of INTERNAL"),
     SSL_KEYSTORE_LOCATION(
             "ssl.keystore.location",
             "",
@@ -94,7 +95,8 @@ public enum ServerKey {
             "sasl.enabled.mechanisms",
             "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN,OAUTHBEARER",
             ValueCheck.listOf("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER"),
-            "mechanisms of a SASL_SSL listener; OAUTHBEARER also needs a JWKS"),
+            "mechanisms of a SASL listener; OAUTHBEARER also needs a JWKS;"
+                    + " unless this is set, SASL_PLAINTEXT has only SCRAM"),
     SASL_CERTIFICATE_LOGIN_ENABLE(
             "sasl.certificate.login.enable",
             "true",

@@ -8,6 +8,7 @@ import io.flotilla.server.input.PropertiesFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
@@ -29,6 +30,7 @@ public final class ServerProperties {
     /** Where each key was set (a line, the command line or a variable), as a prefix for messages. */
     private final Map<ServerKey, String> origins = new EnumMap<>(ServerKey.class);
 
+    private final Map<ListenerKey, String> listenerValues = new LinkedHashMap<>();
     private final Set<ServerKey> invalid = EnumSet.noneOf(ServerKey.class);
     private final List<String> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
@@ -129,8 +131,17 @@ public final class ServerProperties {
         entries.forEach((name, value) -> {
             String origin = prefixes.getOrDefault(name, "");
             Optional<String> ignored = ForeignKeys.ignoredBecause(name);
+            Optional<ListenerKey> prefixed = ListenerKey.parse(name);
             if (ignored.isPresent()) {
                 warnings.add(origin + name + " has no effect: " + ignored.get());
+            } else if (prefixed.isPresent()) {
+                prefixed.get()
+                        .key()
+                        .defect(value.trim())
+                        .ifPresentOrElse(
+                                defect -> problems.add(origin + name + "=" + ErrorMessages.excerpt(value) + ": "
+                                        + ErrorMessages.excerpt(defect)),
+                                () -> listenerValues.put(prefixed.get(), value.trim()));
             } else if (name.equals(BROKER_ID)) {
                 problems.add(origin + "broker.id and node.id are the same key; set one of them");
             } else {
@@ -211,6 +222,16 @@ public final class ServerProperties {
             throw new IllegalStateException(key.key() + " has no value");
         }
         return value;
+    }
+
+    /** The listener's own value of the key, or else the shared one. */
+    String text(String listener, ServerKey key) {
+        return listenerValues.getOrDefault(new ListenerKey(listener, key), text(key));
+    }
+
+    /** The valid values of keys with a listener's prefix. */
+    Map<ListenerKey, String> listenerValues() {
+        return Collections.unmodifiableMap(listenerValues);
     }
 
     public int number(ServerKey key) {

@@ -225,6 +225,9 @@ public final class Exchange {
             connection.execute(() -> {
                 HttpResponse head = head(status, contentType);
                 headers.forEach(head.headers()::set);
+                if (connection.security.authenticator().refusesClearPasswords()) {
+                    head.headers().remove("WWW-Authenticate"); // a browser would prompt for the password, and send it
+                }
                 head.headers().set("Content-Length", content.size());
                 writeHead(head);
                 writeContent(content);

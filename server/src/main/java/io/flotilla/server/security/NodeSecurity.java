@@ -10,11 +10,13 @@ import io.flotilla.broker.security.Authorizer;
 import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.broker.security.TokenVerifier;
 import io.flotilla.client.internal.rpc.JvmNameResolverProvider;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.quorum.raft.network.RaftTls;
 import io.flotilla.server.config.SecurityConfig;
+import io.flotilla.server.config.SecurityConfig.ListenerSecurity;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.Readings;
 import io.grpc.ManagedChannel;
@@ -22,13 +24,18 @@ import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.cert.X509Certificate;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
@@ -40,10 +47,12 @@ public final class NodeSecurity implements MetricGroup {
     public static final long RELOAD_INTERVAL_MS = 1_000;
 
     private final SecurityConfig config;
-    private final Optional<NodeTls> tls;
+    private final Map<SecurityConfig.Stores, NodeTls> tls = new LinkedHashMap<>();
+    private final Map<ClientListener, SslContext> clientTls = new HashMap<>();
+    private final Optional<SslContext> httpTls;
     private final Optional<JwksCache> jwks;
     private final Authorizer authorizer;
-    private final ClientSecurity clients;
+    private final Map<ClientListener, ClientSecurity> clients = new HashMap<>();
     private final ClientSecurity http;
     private volatile Supplier<Optional<MetadataImage>> source = Optional::empty;
 
@@ -54,30 +63,57 @@ public final class NodeSecurity implements MetricGroup {
     public NodeSecurity(SecurityConfig config, Executor workers, Clock clock) throws IOException {
         this.config = config;
         SecurityConfig.Protocols protocols = config.protocols();
-        this.tls = protocols.usesTls() ? Optional.of(new NodeTls(config, clock)) : Optional.empty();
-        AuditLog audit =
-                protocols.usesTls() || config.acls().enabled() ? AuditLog.toLogger(clock) : Authorizer.DISABLED.audit();
+        for (SecurityConfig.Stores stores : config.tlsHosts().keySet()) {
+            tls.put(stores, new NodeTls(config, stores, clock));
+        }
+        AuditLog audit = config.usesTls() || config.usesSasl() || config.acls().enabled()
+                ? AuditLog.toLogger(clock)
+                : Authorizer.DISABLED.audit();
         this.authorizer = new Authorizer(config.acls(), this::metadata, audit);
-        Supplier<List<X509Certificate>> authorities =
-                () -> tls.map(NodeTls::authorities).orElse(List.of());
+        Supplier<List<X509Certificate>> authorities = () -> Optional.ofNullable(tls.get(config.stores()))
+                .map(NodeTls::authorities)
+                .orElse(List.of());
         this.jwks = config.jwks().isPresent()
                 ? Optional.of(new JwksCache(config.jwks().get().url(), authorities, clock))
                 : Optional.empty();
         Optional<TokenVerifier> tokens =
                 jwks.map(keys -> new JwtVerifier(config.jwks().orElseThrow(), keys));
         var quotas = new ClientQuotas(this::metadata, clock);
-        Function<SecurityConfig.Protocol, ClientSecurity> listener = protocol -> {
+        BiFunction<ClientListener, ListenerSecurity, ClientSecurity> security = (listener, demands) -> {
             var settings = new Authenticator.Settings(
-                    protocol.isTls() && !protocols.acceptsPlaintext(),
-                    protocol == SecurityConfig.Protocol.SASL_SSL ? config.mechanisms() : List.of(),
-                    config.certificateLogin());
+                    demands.protocol().isTls() && !protocols.acceptsPlaintext(),
+                    demands.mechanisms(),
+                    config.certificateLogin(),
+                    demands.protocol() == SecurityConfig.Protocol.SASL_PLAINTEXT);
             return new ClientSecurity(
+                    listener,
                     new Authenticator(settings, this::metadata, authorizer, tokens, workers, clock),
                     authorizer,
                     quotas);
         };
-        this.clients = listener.apply(protocols.client());
-        this.http = protocols.http() == protocols.client() ? clients : listener.apply(protocols.http());
+        for (var client : config.clients().entrySet()) {
+            clients.put(client.getKey(), security.apply(client.getKey(), client.getValue()));
+            if (client.getValue().protocol().isTls()) {
+                clientTls.put(
+                        client.getKey(),
+                        tls(client.getValue().stores())
+                                .forGrpc(client.getValue().clientAuth()));
+            }
+        }
+        // With equal settings, HTTP shares the default listener's limit on failed logins.
+        this.http = config.clients().keySet().stream()
+                .filter(listener -> listener.isDefault()
+                        && config.http().equals(config.clients().get(listener)))
+                .map(this::clients)
+                .findFirst()
+                .orElseGet(() -> security.apply(ClientListener.DEFAULT, config.http()));
+        this.httpTls = config.http().protocol().isTls()
+                ? Optional.of(tls(config.http().stores()).forHttp(config.http().clientAuth()))
+                : Optional.empty();
+    }
+
+    private NodeTls tls(SecurityConfig.Stores stores) {
+        return Objects.requireNonNull(tls.get(stores));
     }
 
     /** For a configuration without TLS, which reads no file and checks no password. */
@@ -102,25 +138,26 @@ public final class NodeSecurity implements MetricGroup {
         return authorizer;
     }
 
-    public ClientSecurity clients() {
-        return clients;
+    public ClientSecurity clients(ClientListener listener) {
+        return Objects.requireNonNull(clients.get(listener));
     }
 
     public ClientSecurity http() {
         return http;
     }
 
-    /** Adds TLS to an empty pipeline of the client listener, if it uses TLS. */
-    public void secureClient(Channel channel) {
-        tls.filter(any -> config.protocols().client().isTls())
-                .ifPresent(
-                        contexts -> channel.pipeline().addLast(new TlsDetector(contexts.client, authorizer.audit())));
+    /** Adds TLS to an empty pipeline of a client listener, if it uses TLS. */
+    public void secureClient(ClientListener listener, Channel channel) {
+        Optional.ofNullable(clientTls.get(listener)).ifPresent(context -> secure(channel, context));
     }
 
     /** As {@link #secureClient}, for the HTTP listener. */
     public void secureHttp(Channel channel) {
-        tls.filter(any -> config.protocols().http().isTls())
-                .ifPresent(contexts -> channel.pipeline().addLast(new TlsDetector(contexts.http, authorizer.audit())));
+        httpTls.ifPresent(context -> secure(channel, context));
+    }
+
+    private void secure(Channel channel, SslContext context) {
+        channel.pipeline().addLast(new TlsDetector(context, authorizer.audit()));
     }
 
     public NettyServerBuilder secureInternal(NettyServerBuilder builder) {
@@ -140,7 +177,7 @@ public final class NodeSecurity implements MetricGroup {
         NettyChannelBuilder builder =
                 PeerChannelOptions.configure(NettyChannelBuilder.forTarget(JvmNameResolverProvider.target(endpoint)));
         if (config.protocols().dialsTls()) {
-            builder.sslContext(tls.orElseThrow().outbound);
+            builder.sslContext(tls(config.stores()).outbound);
         } else {
             InternalNettyChannelBuilder.setProtocolNegotiatorFactory(builder, PlaintextPeerNegotiator::new);
         }
@@ -148,17 +185,20 @@ public final class NodeSecurity implements MetricGroup {
     }
 
     private Optional<NodeTls> betweenNodes() {
-        return tls.filter(any -> config.protocols().internal().isTls());
+        return Optional.ofNullable(tls.get(config.stores()))
+                .filter(any -> config.protocols().internal().isTls());
     }
 
     /** Reloads the key store and trust store if they have changed. Blocks on file I/O. */
     public void reloadCertificates() {
-        tls.ifPresent(NodeTls::reload);
+        tls.values().forEach(NodeTls::reload);
     }
 
     @Override
     public void read(Readings readings) {
-        tls.ifPresent(contexts -> contexts.read(readings));
+        if (!tls.isEmpty()) {
+            NodeTls.read(tls.values(), readings);
+        }
         jwks.ifPresent(keys -> keys.read(readings));
         readings.counter(
                 "authentication_failures_total",
@@ -171,6 +211,6 @@ public final class NodeSecurity implements MetricGroup {
         readings.counter(
                 "quota_violations_total",
                 "Messages that were followed by a pause, and connections refused, for a quota.",
-                clients.quotas().throttled());
+                http.quotas().throttled());
     }
 }

@@ -7,7 +7,6 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.quorum.raft.network.RaftTls;
 import io.flotilla.server.config.SecurityConfig;
 import io.flotilla.server.input.ErrorMessages;
-import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.Readings;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.ClientAuth;
@@ -18,8 +17,11 @@ import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -28,8 +30,8 @@ import javax.security.auth.x500.X500Principal;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The TLS contexts of a node's listeners and channels, on one key store and one trust store. Thread-safe. */
-final class NodeTls implements MetricGroup {
+/** The TLS contexts on one of a node's pairs of key store and trust store. Thread-safe. */
+final class NodeTls {
     private static final Logger LOG = LoggerFactory.getLogger(NodeTls.class);
 
     /** Short, because a resumed TLS session skips the certificate checks. */
@@ -38,23 +40,22 @@ final class NodeTls implements MetricGroup {
     private static final int X509_V_ERR_CERT_HAS_EXPIRED = 10;
     private static final int X509_V_ERR_CERT_UNTRUSTED = 27;
 
-    final SslContext client;
-    final SslContext http;
     final SslContext internal;
     final SslContext outbound;
     final RaftTls raft;
 
     private final KeyMaterial material;
+    private final X509ExtendedTrustManager clients;
     private final List<Rdn> nodeAttributes;
     private final boolean hasTrustStore;
     private volatile String reloadFailure = "";
 
-    NodeTls(SecurityConfig config, Clock clock) throws IOException {
+    NodeTls(SecurityConfig config, SecurityConfig.Stores stores, Clock clock) throws IOException {
         this.nodeAttributes = attributes(new X500Principal(config.nodeSubject()));
-        this.hasTrustStore = config.trustStore().isSet();
-        boolean mutual = config.protocols().internal().isTls();
-        var rotation = new CertificateRotation(config.tlsHosts(), mutual, clock);
-        this.material = new KeyMaterial(config.keyStore(), config.trustStore(), (chain, trust) -> {
+        this.hasTrustStore = stores.trustStore().isSet();
+        boolean mutual = config.protocols().internal().isTls() && stores.equals(config.stores());
+        var rotation = new CertificateRotation(config.tlsHosts().getOrDefault(stores, Set.of()), mutual, clock);
+        this.material = new KeyMaterial(stores.keyStore(), stores.trustStore(), (chain, trust) -> {
             X509Certificate own = chain.get(0);
             if (own.getNotAfter().toInstant().toEpochMilli() < clock.wallMs()) {
                 throw new CertificateException(
@@ -78,14 +79,8 @@ final class NodeTls implements MetricGroup {
                     }
                 },
                 NodeTls::rejection);
-        var clients = material.trustManager(true, peer -> {}, NodeTls::rejection);
-        ClientAuth clientAuth = switch (config.clientAuth()) {
-            case "required" -> ClientAuth.REQUIRE;
-            case "requested" -> ClientAuth.OPTIONAL;
-            default -> ClientAuth.NONE;
-        };
-        this.client = GrpcSslContexts.configure(server(clients, clientAuth)).build();
-        this.http = server(clients, clientAuth).build();
+        this.clients = material.trustManager(true, peer -> {}, NodeTls::rejection);
+
         this.internal =
                 GrpcSslContexts.configure(server(nodes, ClientAuth.REQUIRE)).build();
         this.outbound = GrpcSslContexts.forClient()
@@ -98,6 +93,24 @@ final class NodeTls implements MetricGroup {
                 nodes,
                 config.protocols().dialsTls(),
                 config.protocols().acceptsPlaintext());
+    }
+
+    /** @param clientAuth the value of ssl.client.auth */
+    SslContext forGrpc(String clientAuth) throws IOException {
+        return GrpcSslContexts.configure(server(clients, clientAuth(clientAuth)))
+                .build();
+    }
+
+    SslContext forHttp(String clientAuth) throws IOException {
+        return server(clients, clientAuth(clientAuth)).build();
+    }
+
+    private static ClientAuth clientAuth(String value) {
+        return switch (value) {
+            case "required" -> ClientAuth.REQUIRE;
+            case "requested" -> ClientAuth.OPTIONAL;
+            default -> ClientAuth.NONE;
+        };
     }
 
     /** Attaches an X.509 error code; without one, BoringSSL would send the peer an internal_error alert. */
@@ -151,20 +164,21 @@ final class NodeTls implements MetricGroup {
         }
     }
 
-    @Override
-    public void read(Readings readings) {
-        expiry(readings, "node", material.chain());
-        if (hasTrustStore) {
-            expiry(readings, "ca", material.authorities());
-        }
+    /** Reports the worst values of all of a node's stores. */
+    static void read(Collection<NodeTls> all, Readings readings) {
+        expiry(readings, "node", all.stream().flatMap(tls -> tls.material.chain().stream()));
+        expiry(
+                readings,
+                "ca",
+                all.stream().filter(tls -> tls.hasTrustStore).flatMap(tls -> tls.authorities().stream()));
         readings.gauge(
                 "tls_reload_failing",
                 "1 while a changed key store or trust store is invalid, and the earlier ones stay in use.",
-                reloadFailure.isEmpty() ? 0 : 1);
+                all.stream().allMatch(tls -> tls.reloadFailure.isEmpty()) ? 0 : 1);
     }
 
-    private static void expiry(Readings readings, String kind, List<X509Certificate> certificates) {
-        certificates.stream()
+    private static void expiry(Readings readings, String kind, Stream<X509Certificate> certificates) {
+        certificates
                 .mapToDouble(
                         certificate -> certificate.getNotAfter().toInstant().getEpochSecond())
                 .min()

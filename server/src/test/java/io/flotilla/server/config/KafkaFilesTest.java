@@ -58,7 +58,7 @@ class KafkaFilesTest {
         NodeConfig config = load(STOCK);
 
         assertThat(config.quorum().voters()).containsExactly(Map.entry(1, new Endpoint("localhost", 10093)));
-        assertThat(config.listeners().bound("CLIENT")).isEqualTo(new Endpoint("0.0.0.0", 9092));
+        assertThat(config.listeners().bound("PLAINTEXT")).isEqualTo(new Endpoint("0.0.0.0", 9092));
         assertThat(config.listeners().advertised()).containsEntry("INTERNAL", new Endpoint("localhost", 9093));
         assertThat(config.remarks()).anyMatch(remark -> remark.contains("line 10: num.io.threads has no effect"));
     }
@@ -83,7 +83,7 @@ class KafkaFilesTest {
     @ValueSource(
             strings = {
                 "listener.security.protocol.map=CONTROLLER:SSL,PLAINTEXT:PLAINTEXT",
-                "listeners=SASL_PLAINTEXT://:9092,CONTROLLER://:9093",
+                "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:SASL_PLAINTEXT",
                 "super.users=User:admin",
                 "sasl.enabled.mechanisms=PLAIN",
                 "ssl.keystore.password=secret",
@@ -119,7 +119,9 @@ class KafkaFilesTest {
                 ssl.keystore.password=secret
                 ssl.truststore.location=ca.p12""");
 
-        assertThat(config.security().protocols().client()).isEqualTo(SecurityConfig.Protocol.SASL_SSL);
+        assertThat(config.security().clients().values())
+                .extracting(SecurityConfig.ListenerSecurity::protocol)
+                .containsExactly(SecurityConfig.Protocol.SASL_SSL);
         assertThat(config.security().protocols().internal()).isEqualTo(SecurityConfig.Protocol.SSL);
         assertThat(config.toString()).doesNotContain("secret");
     }

@@ -3,6 +3,7 @@ package io.flotilla.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Iterables;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +43,7 @@ class KraftSecurityTest {
     void aSaslListenerIgnoresTheUnprefixedClientAuth() throws Exception {
         NodeConfig config = load(SECURE + "ssl.client.auth=required");
 
-        assertThat(config.security().clientAuth()).isEqualTo("none");
+        assertThat(client(config.security()).clientAuth()).isEqualTo("none");
         assertThat(config.security().certificateLogin()).isFalse();
         assertThat(config.remarks()).anyMatch(remark -> remark.contains("listener.name.external.ssl.client.auth"));
     }
@@ -52,7 +53,7 @@ class KraftSecurityTest {
         String kafka = SECURE + "listener.name.external.ssl.client.auth=required";
 
         for (String text : new String[] {kafka, ConfigMigration.migrate(file(kafka), "")}) {
-            assertThat(load(text).security().clientAuth()).isEqualTo("required");
+            assertThat(client(load(text).security()).clientAuth()).isEqualTo("required");
             assertThat(load(text).security().certificateLogin()).isFalse();
         }
     }
@@ -61,12 +62,12 @@ class KraftSecurityTest {
     void anSslListenerTakesTheUnprefixedClientAuthUnlessItHasItsOwn() throws Exception {
         String ssl = SECURE.replace("SASL_SSL", "SSL").replace("sasl.", "#") + "ssl.client.auth=requested\n";
 
-        assertThat(load(ssl + "listener.name.controller.ssl.client.auth=none")
-                        .security()
+        assertThat(client(load(ssl + "listener.name.controller.ssl.client.auth=none")
+                                .security())
                         .clientAuth())
                 .isEqualTo("requested");
-        assertThat(load(ssl + "listener.name.external.ssl.client.auth=required")
-                        .security()
+        assertThat(client(load(ssl + "listener.name.external.ssl.client.auth=required")
+                                .security())
                         .clientAuth())
                 .isEqualTo("required");
     }
@@ -77,7 +78,7 @@ class KraftSecurityTest {
         SecurityConfig security =
                 NodeConfig.load(file(SECURE), overrides, Map.of()).security();
 
-        assertThat(security.clientAuth()).isEqualTo("requested");
+        assertThat(client(security).clientAuth()).isEqualTo("requested");
         assertThat(security.certificateLogin()).isTrue();
     }
 
@@ -94,7 +95,7 @@ class KraftSecurityTest {
                 ssl.truststore.location=ca.p12
                 ssl.client.auth=required""").security();
 
-        assertThat(security.clientAuth()).isEqualTo("required");
+        assertThat(client(security).clientAuth()).isEqualTo("required");
         assertThat(security.certificateLogin()).isTrue();
     }
 
@@ -111,9 +112,9 @@ class KraftSecurityTest {
                 listener.name.external.ssl.keystore.location=both.p12
                 listener.name.controller.ssl.keystore.location=both.p12""").security();
 
-        assertThat(security.mechanisms()).containsExactly("OAUTHBEARER");
+        assertThat(client(security).mechanisms()).containsExactly("OAUTHBEARER");
         assertThat(security.jwks().orElseThrow().audiences()).containsExactly("mechanism");
-        assertThat(security.keyStore().location()).isEqualTo("both.p12");
+        assertThat(security.stores().keyStore().location()).isEqualTo("both.p12");
     }
 
     @ParameterizedTest
@@ -224,6 +225,10 @@ class KraftSecurityTest {
                 ssl.truststore.location=ca.p12""".formatted(protocol, protocol)), "");
 
         assertThat(load(migrated).security().protocols().internal()).hasToString(protocol);
+    }
+
+    private static SecurityConfig.ListenerSecurity client(SecurityConfig security) {
+        return Iterables.getOnlyElement(security.clients().values());
     }
 
     private NodeConfig load(String text) throws IOException, ConfigException {

@@ -20,6 +20,7 @@ import com.sun.net.httpserver.HttpsServer;
 import io.flotilla.client.internal.security.KeyMaterial;
 import io.flotilla.client.internal.security.Secret;
 import io.flotilla.client.internal.security.StoreFile;
+import io.flotilla.model.id.ClientListener;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -177,7 +178,7 @@ class JwtVerifierTest {
                 JWTClaimsSet.parse(Map.of("sub", "alice", "iss", "issuer", "aud", "flotilla", "exp", expirySeconds)));
         token.sign(new ECDSASigner(signer));
         return node.security
-                .clients()
+                .clients(ClientListener.DEFAULT)
                 .authenticator()
                 .ofToken(token.serialize())
                 .principal();

@@ -182,7 +182,7 @@ final class AdminOperations {
     }
 
     CompletableFuture<DescribeConfigsResponse> describeConfigs(DescribeConfigsRequest request, CallContext caller) {
-        return revisions.read(request.getMinRevision(), caller, image -> configs.describe(request, image));
+        return revisions.read(request.getMinRevision(), caller, image -> configs.describe(request, image, caller));
     }
 
     List<ConfigEntry> describeNewTopic(Map<String, String> overrides, MetadataImage image) {

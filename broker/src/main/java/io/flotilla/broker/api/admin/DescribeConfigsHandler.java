@@ -1,5 +1,6 @@
 package io.flotilla.broker.api.admin;
 
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerConfigKey;
@@ -32,15 +33,15 @@ final class DescribeConfigsHandler {
         this.own = own;
     }
 
-    DescribeConfigsResponse describe(DescribeConfigsRequest request, MetadataImage image) {
+    DescribeConfigsResponse describe(DescribeConfigsRequest request, MetadataImage image, CallContext caller) {
         DescribeConfigsResponse.Builder response = DescribeConfigsResponse.newBuilder();
         for (ConfigResource resource : request.getResourcesList()) {
-            response.addResults(describe(resource, image).setResource(resource));
+            response.addResults(describe(resource, image, caller).setResource(resource));
         }
         return response.build();
     }
 
-    private DescribeConfigsResult.Builder describe(ConfigResource resource, MetadataImage image) {
+    private DescribeConfigsResult.Builder describe(ConfigResource resource, MetadataImage image, CallContext caller) {
         return switch (resource.getType()) {
             case CONFIG_RESOURCE_TYPE_TOPIC ->
                 image.topics()
@@ -50,7 +51,9 @@ final class DescribeConfigsHandler {
                                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                                 "there is no topic named '" + resource.getName() + "'"));
             case CONFIG_RESOURCE_TYPE_BROKER ->
-                resource.getName().isEmpty() ? everyBroker(image.brokerConfigs()) : broker(resource.getName(), image);
+                resource.getName().isEmpty()
+                        ? everyBroker(image.brokerConfigs())
+                        : broker(resource.getName(), image, caller);
             case CONFIG_RESOURCE_TYPE_GROUP ->
                 GroupConfigKey.validateGroup(resource.getName())
                         .map(invalid -> refused(ErrorCode.INVALID_REQUEST, invalid))
@@ -130,9 +133,9 @@ final class DescribeConfigsHandler {
         return result;
     }
 
-    private DescribeConfigsResult.Builder broker(String name, MetadataImage image) {
+    private DescribeConfigsResult.Builder broker(String name, MetadataImage image, CallContext caller) {
         if (!name.equals(Integer.toString(own.brokerId()))) {
-            return elsewhere(name, image);
+            return elsewhere(name, image, caller);
         }
         Map<String, ConfigEntry> entries = new TreeMap<>();
         for (BrokerConfigKey key : BrokerConfigKey.values()) {
@@ -178,7 +181,7 @@ final class DescribeConfigsHandler {
                 : entry;
     }
 
-    private DescribeConfigsResult.Builder elsewhere(String name, MetadataImage image) {
+    private DescribeConfigsResult.Builder elsewhere(String name, MetadataImage image, CallContext caller) {
         Optional<BrokerRegistration> known = image.brokers().all().stream()
                 .filter(broker -> name.equals(Integer.toString(broker.brokerId())))
                 .findFirst();
@@ -189,7 +192,7 @@ final class DescribeConfigsHandler {
                         "broker " + own.brokerId() + " cannot describe the static config of broker " + name
                                 + "; send the request to that broker"
                                 + known.get()
-                                        .listener(BrokerRegistration.CLIENT_LISTENER)
+                                        .clientEndpoint(caller.clientListener())
                                         .map(endpoint -> " at " + endpoint)
                                         .orElse(""));
     }

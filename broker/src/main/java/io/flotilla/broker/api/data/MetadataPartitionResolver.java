@@ -135,7 +135,7 @@ public final class MetadataPartitionResolver implements PartitionResolver {
                     "partition " + partition
                             + " is led by this broker, but its local log is still being created or was lost");
         }
-        LeaderHint hint = new LeaderHint(state.leader(), endpoints.clientEndpoint(state.leader()), state.leaderEpoch());
+        LeaderHint hint = endpoints.hint(state.leader(), state.leaderEpoch());
         return FlotillaException.answer(FlotillaError.notApplied(
                         ErrorCode.NOT_LEADER_OR_FOLLOWER,
                         "partition " + partition + " is led by broker " + state.leader() + " in epoch "

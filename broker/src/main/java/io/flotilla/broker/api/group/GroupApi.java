@@ -29,6 +29,7 @@ import io.flotilla.broker.transaction.TransactionSerde;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
@@ -117,7 +118,7 @@ public final class GroupApi {
                         List.<GroupCoordinator>of(),
                         allowed -> topic.ensureExists()
                                 .thenApply(image -> allowed.stream()
-                                        .map(group -> locate(group, mayBeEmpty))
+                                        .map(group -> locate(group, mayBeEmpty, caller.clientListener()))
                                         .toList()))
                 .thenApply(found -> FindCoordinatorsResponse.newBuilder()
                         .addAllCoordinators(groups.merge(
@@ -378,7 +379,18 @@ public final class GroupApi {
         return authorizer.acls().audit().change(caller, request, result);
     }
 
-    private GroupCoordinator locate(String group, boolean mayBeEmpty) {
+    private GroupCoordinator.Builder withCoordinator(
+            GroupCoordinator.Builder found, int brokerId, ClientListener listener) {
+        String endpoint = endpoints.clientEndpoint(brokerId, listener);
+        return endpoint.isEmpty()
+                ? found.setError(Errors.toMessage(FlotillaError.notApplied(
+                        ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                        "the coordinator, broker " + brokerId + ", has no listener " + listener.name()
+                                + "; add it to that broker's listeners")))
+                : found.setBrokerId(brokerId).setEndpoint(endpoint);
+    }
+
+    private GroupCoordinator locate(String group, boolean mayBeEmpty, ClientListener listener) {
         GroupCoordinator.Builder found =
                 GroupCoordinator.newBuilder().setGroup(group).setBrokerId(-1);
         Optional<FlotillaError> invalid = GroupRequestValidation.group(group, mayBeEmpty);
@@ -388,8 +400,7 @@ public final class GroupApi {
         return offsetsPartitions
                 .locate(group)
                 .filter(location -> location.state().hasLeader())
-                .map(location -> found.setBrokerId(location.state().leader())
-                        .setEndpoint(endpoints.clientEndpoint(location.state().leader())))
+                .map(location -> withCoordinator(found, location.state().leader(), listener))
                 .orElseGet(() -> found.setError(Errors.toMessage(offsetsPartitions.notCoordinator(group))))
                 .build();
     }

@@ -99,7 +99,8 @@ public final class GroupRequestRouter {
                         (broker, response) -> response.getDescribe().getGroupsList().stream()
                                 .map(found -> found.toBuilder()
                                         .setCoordinatorId(broker)
-                                        .setCoordinatorEndpoint(endpoints.clientEndpoint(broker))
+                                        .setCoordinatorEndpoint(
+                                                endpoints.clientEndpoint(broker, caller.clientListener()))
                                         .build())
                                 .toList(),
                         LocalGroupHandler::failed,

@@ -138,15 +138,10 @@ public final class KvRouter implements MetadataListener {
         });
     }
 
-    /** Empty if the broker has none. */
-    public String clientEndpoint(int brokerId) {
-        return locator.clientEndpoint(brokerId);
-    }
-
     /** The client endpoint of the store's leader; empty if it has none. */
-    public String leaderEndpoint() {
+    public String leaderEndpoint(CallContext caller) {
         return ledPartition()
-                .map(state -> locator.clientEndpoint(state.leader()))
+                .map(state -> locator.clientEndpoint(state.leader(), caller))
                 .orElse("");
     }
 

@@ -62,15 +62,15 @@ public final class MetadataApi {
                 return CompletableFuture.failedFuture(denied.get().exception());
             }
         }
-        return revisions.read(
-                request.getMinRevision(),
-                caller,
-                image -> description(request, image, name -> authorizer.mayDescribeTopic(caller, name)));
+        return revisions.read(request.getMinRevision(), caller, image -> description(request, image, caller));
     }
 
     /** Streams metadata changes until the client cancels. Registers the stream's handlers before it returns. */
     public void watch(WatchRequest request, CallContext caller, WatchSink stream) {
-        watches.watch(new Watcher(request, stream, name -> authorizer.mayDescribeTopic(caller, name)), stream);
+        watches.watch(
+                new Watcher(
+                        request, stream, caller.clientListener(), name -> authorizer.mayDescribeTopic(caller, name)),
+                stream);
     }
 
     public CompletionStage<DescribeQuorumResponse> describeQuorum(DescribeQuorumRequest request, CallContext caller) {
@@ -78,13 +78,14 @@ public final class MetadataApi {
     }
 
     private MetadataServiceDescribeResponse description(
-            MetadataServiceDescribeRequest request, MetadataImage image, Predicate<String> visible) {
+            MetadataServiceDescribeRequest request, MetadataImage image, CallContext caller) {
+        Predicate<String> visible = name -> authorizer.mayDescribeTopic(caller, name);
         MetadataServiceDescribeResponse.Builder response = MetadataServiceDescribeResponse.newBuilder()
                 .setClusterId(image.clusterId())
                 .setRevision(image.revision())
                 .setControllerId(metadata.controllerId());
         for (BrokerRegistration broker : image.brokers().all()) {
-            response.addBrokers(ClusterViews.broker(broker, image.brokerConfigs()));
+            response.addBrokers(ClusterViews.broker(broker, image.brokerConfigs(), caller.clientListener()));
         }
         if (request.getTopicsCount() == 0) {
             image.topics().byName().values().stream()

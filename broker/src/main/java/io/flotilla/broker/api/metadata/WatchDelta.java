@@ -11,6 +11,7 @@ import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -82,13 +83,13 @@ final class WatchDelta {
     }
 
     /** The delta filtered by topic; empty if nothing remains. */
-    Optional<WatchResponse> view(Predicate<String> followed, int controllerId) {
+    Optional<WatchResponse> view(ClientListener listener, Predicate<String> followed, int controllerId) {
         WatchResponse.Builder view = response(after, controllerId).setLast(true);
         for (int id : brokers) {
             after.brokers()
                     .broker(id)
                     .ifPresentOrElse(
-                            broker -> view.addBrokers(ClusterViews.broker(broker, after.brokerConfigs())),
+                            broker -> view.addBrokers(ClusterViews.broker(broker, after.brokerConfigs(), listener)),
                             () -> view.addRemovedBrokers(id));
         }
         for (TopicId id : topics) {

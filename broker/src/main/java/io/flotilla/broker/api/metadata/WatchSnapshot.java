@@ -1,5 +1,6 @@
 package io.flotilla.broker.api.metadata;
 
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -17,13 +18,15 @@ final class WatchSnapshot {
     private static final int TOPICS_MAX = 1_000;
 
     private final MetadataImage image;
+    private final ClientListener listener;
     private final Iterator<TopicImage> topics;
     private final List<String> unauthorized;
     private boolean started;
 
-    WatchSnapshot(MetadataImage image, Predicate<String> followed, List<String> unauthorized) {
+    WatchSnapshot(MetadataImage image, ClientListener listener, Predicate<String> followed, List<String> unauthorized) {
         this.unauthorized = unauthorized;
         this.image = image;
+        this.listener = listener;
         this.topics = image.topics().byName().values().stream()
                 .filter(topic -> followed.test(topic.name()))
                 .iterator();
@@ -36,7 +39,7 @@ final class WatchSnapshot {
             started = true;
             message.addAllUnauthorizedTopics(unauthorized);
             for (BrokerRegistration broker : image.brokers().all()) {
-                message.addBrokers(ClusterViews.broker(broker, image.brokerConfigs()));
+                message.addBrokers(ClusterViews.broker(broker, image.brokerConfigs(), listener));
             }
         }
         int partitions = 0;

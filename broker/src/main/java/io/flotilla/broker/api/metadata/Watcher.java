@@ -1,5 +1,6 @@
 package io.flotilla.broker.api.metadata;
 
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.WatchRequest;
 import io.flotilla.proto.v1.WatchResponse;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Watcher {
     private final WatchSink stream;
+    private final ClientListener listener;
     private final String historyId;
     private final Predicate<String> followed;
     private final Supplier<List<String>> unauthorized;
@@ -27,7 +29,8 @@ final class Watcher {
     private @Nullable WatchSnapshot snapshot;
 
     /** @param visible whether the client may currently describe a topic */
-    Watcher(WatchRequest request, WatchSink stream, Predicate<String> visible) {
+    Watcher(WatchRequest request, WatchSink stream, ClientListener listener, Predicate<String> visible) {
+        this.listener = listener;
         this.stream = stream;
         this.historyId = request.getHistoryId();
         this.position = request.getFromRevision();
@@ -46,7 +49,7 @@ final class Watcher {
         if (!placed) {
             placed = true;
             if (!historyId.equals(image.historyId())) {
-                snapshot = new WatchSnapshot(image, followed, unauthorized.get());
+                snapshot = new WatchSnapshot(image, listener, followed, unauthorized.get());
             }
         }
         while (stream.isReady() && !stream.isCancelled() && (snapshot != null || position < image.revision())) {
@@ -58,11 +61,11 @@ final class Watcher {
         if (snapshot == null) {
             Optional<WatchDelta> next = history.after(position);
             if (next.isPresent() && !next.get().changesAcls()) {
-                next.get().view(followed, controllerId).ifPresent(this::send);
+                next.get().view(listener, followed, controllerId).ifPresent(this::send);
                 position = next.get().revision();
                 return;
             }
-            snapshot = new WatchSnapshot(history.image(), followed, unauthorized.get());
+            snapshot = new WatchSnapshot(history.image(), listener, followed, unauthorized.get());
         }
         WatchResponse message = snapshot.next(controllerId);
         send(message);

@@ -119,7 +119,7 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
                     .orElse(PartitionState.NO_LEADER);
             var response = DescribeShareGroupResponse.newBuilder()
                     .setCoordinatorId(coordinator)
-                    .setCoordinatorEndpoint(router.coordinators().clientEndpoint(coordinator));
+                    .setCoordinatorEndpoint(router.coordinators().clientEndpoint(coordinator, caller));
             for (ShareGroupMember member : stored.getMembersList()) {
                 response.addMembers(member.toBuilder()
                         .clearTopics()

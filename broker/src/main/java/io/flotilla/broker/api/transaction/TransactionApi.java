@@ -39,7 +39,7 @@ public final class TransactionApi implements TransactAttempts {
         return forward(id, ForwardTransactionRequest.newBuilder().setInit(request), caller)
                 .thenApply(response -> InitTransactionsResponse.newBuilder()
                         .setProducer(response.getProducer())
-                        .setCoordinatorEndpoint(router.endpointOf(id))
+                        .setCoordinatorEndpoint(router.endpointOf(id, caller))
                         .build());
     }
 
@@ -48,7 +48,7 @@ public final class TransactionApi implements TransactAttempts {
         return forward(id, ForwardTransactionRequest.newBuilder().setEnd(request), caller)
                 .thenApply(response -> EndTransactionResponse.newBuilder()
                         .setProducer(response.getProducer())
-                        .setCoordinatorEndpoint(router.endpointOf(id))
+                        .setCoordinatorEndpoint(router.endpointOf(id, caller))
                         .build());
     }
 

@@ -6,6 +6,7 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.partition.context.BrokerEndpoints;
 import io.flotilla.broker.peer.TransactionPeers;
 import io.flotilla.broker.transaction.TransactionErrors;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.proto.internal.v1.ForwardTransactionRequest;
 import io.flotilla.proto.internal.v1.ForwardTransactionResponse;
@@ -39,9 +40,9 @@ public record TransactionRouter(
     }
 
     /** The client endpoint of the id's coordinator; empty if it has none. */
-    String endpointOf(String id) {
+    String endpointOf(String id, CallContext caller) {
         return CoordinatorClient.leader(locator.locate(id))
-                .map(endpoints::clientEndpoint)
+                .map(broker -> endpoints.clientEndpoint(broker, caller.clientListener()))
                 .orElse("");
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.runtime;
 
 import io.flotilla.broker.partition.context.BrokerEndpoints;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
@@ -57,9 +58,9 @@ public final class CoordinatorLocator {
         return topic().flatMap(found -> found.partition(number)).map(state -> new Location(number, state));
     }
 
-    /** The address at which clients reach a coordinator. */
-    public String clientEndpoint(int brokerId) {
-        return endpoints.clientEndpoint(brokerId);
+    /** The address at which the caller reaches a coordinator; empty if that broker lacks the caller's listener. */
+    public String clientEndpoint(int brokerId, CallContext caller) {
+        return endpoints.clientEndpoint(brokerId, caller.clientListener());
     }
 
     /** The error for a key that this broker does not coordinate. It names the coordinator if there is one. */
@@ -99,7 +100,7 @@ public final class CoordinatorLocator {
                                     + ", has no leader at the moment")
                     .withRetryAfterMs(RETRY_AFTER_MS);
         }
-        LeaderHint hint = new LeaderHint(state.leader(), endpoints.clientEndpoint(state.leader()), state.leaderEpoch());
+        LeaderHint hint = endpoints.hint(state.leader(), state.leaderEpoch());
         return FlotillaError.notApplied(
                         ErrorCode.NOT_COORDINATOR,
                         "the coordinator of " + subject + " is broker " + state.leader() + ", which leads " + partition

@@ -36,13 +36,9 @@ public final class PartitionErrors {
         String message = known
                 ? "partition " + partition + " is led by broker " + leaderId + " in epoch " + leaderEpoch
                 : "partition " + partition + " has no leader at the moment";
-        Optional<LeaderHint> hint = known ? Optional.of(hint(leaderId, leaderEpoch)) : Optional.empty();
+        Optional<LeaderHint> hint = known ? Optional.of(endpoints.hint(leaderId, leaderEpoch)) : Optional.empty();
         ErrorCode code = known ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.LEADER_NOT_AVAILABLE;
         return new FlotillaError(code, message, outcome, hint, known ? 0 : SHORT_BACKOFF_MS);
-    }
-
-    private LeaderHint hint(int leaderId, int leaderEpoch) {
-        return new LeaderHint(leaderId, endpoints.clientEndpoint(leaderId), leaderEpoch);
     }
 
     public FlotillaError leadershipEnded(int leaderEpoch) {
@@ -88,7 +84,7 @@ public final class PartitionErrors {
             return null;
         }
         FlotillaError error = epochMismatch(requested, current);
-        return requested < current ? error.withLeader(hint(brokerId, current)) : error;
+        return requested < current ? error.withLeader(endpoints.hint(brokerId, current)) : error;
     }
 
     /** Like {@link #checkLeaderEpoch} without a leader hint, for a replica that may not be the leader. */

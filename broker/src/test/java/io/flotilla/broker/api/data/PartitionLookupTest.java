@@ -44,7 +44,7 @@ class PartitionLookupTest {
                 1,
                 () -> image,
                 id -> hasLog.getAsBoolean() ? Optional.of(cluster.node(1).partition) : Optional.empty(),
-                broker -> "");
+                (broker, listener) -> "");
         var revision = new ControllerRevision(() -> {
             var response = new CompletableFuture<Long>();
             controllerRequests.add(response);

@@ -58,7 +58,7 @@ class GroupLagCollectorTest {
     private final ScriptedLog log = new ScriptedLog();
     private final List<MetadataImage> image = new ArrayList<>(List.of(MetadataImage.EMPTY));
     private final CoordinatorLocator places = new CoordinatorLocator(
-            GroupCoordinatorService.OFFSETS_TOPIC, this::image, broker -> "client" + broker + ":9092");
+            GroupCoordinatorService.OFFSETS_TOPIC, this::image, (broker, listener) -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
             new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),
@@ -184,7 +184,10 @@ class GroupLagCollectorTest {
     @Test
     void describeIncludesLagOnlyIfRequested() {
         GroupRequestRouter router = new GroupRequestRouter(
-                new GrpcPeerClient(channels, loop), this::image, places, broker -> "client" + broker + ":9092");
+                new GrpcPeerClient(channels, loop),
+                this::image,
+                places,
+                (broker, listener) -> "client" + broker + ":9092");
         DescribeGroupsRequest request =
                 DescribeGroupsRequest.newBuilder().addGroups("billing").build();
         CallContext caller = CallContext.internal("test");

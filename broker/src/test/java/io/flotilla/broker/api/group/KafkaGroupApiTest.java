@@ -37,7 +37,9 @@ class KafkaGroupApiTest {
                     loop,
                     (partition, epoch) -> new ScriptedLog(),
                     new CoordinatorLocator(
-                            GroupCoordinatorService.OFFSETS_TOPIC, () -> MetadataImage.EMPTY, broker -> "")),
+                            GroupCoordinatorService.OFFSETS_TOPIC,
+                            () -> MetadataImage.EMPTY,
+                            (broker, listener) -> "")),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
             GroupQuota.unlimited(),

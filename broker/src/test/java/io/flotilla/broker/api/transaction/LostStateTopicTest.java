@@ -34,7 +34,8 @@ class LostStateTopicTest {
     private static CompletableFuture<Boolean> resolve(long revision) {
         MetadataImage image =
                 MetadataImage.EMPTY.withFeatureLevel(FeatureRange.TRANSACTIONS).withRevision(revision);
-        var locator = new CoordinatorLocator(TransactionCoordinatorService.STATE_TOPIC, () -> image, broker -> "");
+        var locator = new CoordinatorLocator(
+                TransactionCoordinatorService.STATE_TOPIC, () -> image, (broker, listener) -> "");
         var writes = new OpenWrites(
                 new ProducerIdAndEpoch(TransactionalProducerIds.of(1, 0), 0),
                 OpenWrites.UNKNOWN_NUMBER,

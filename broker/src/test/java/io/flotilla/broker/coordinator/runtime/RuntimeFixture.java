@@ -33,7 +33,7 @@ public final class RuntimeFixture {
     }
 
     public CoordinatorRuntime.Ports ports() {
-        var locator = new CoordinatorLocator(topic, () -> image, broker -> "client" + broker + ":9092");
+        var locator = new CoordinatorLocator(topic, () -> image, (broker, listener) -> "client" + broker + ":9092");
         return new CoordinatorRuntime.Ports(1, loop, clock, (partition, epoch) -> log, locator);
     }
 

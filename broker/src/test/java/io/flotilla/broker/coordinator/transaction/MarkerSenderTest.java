@@ -30,7 +30,8 @@ class MarkerSenderTest implements ControlLoop {
         var partition = new PartitionId(new TopicId(new UUID(1, 1)), 0);
         var transaction =
                 new Transaction(1, new ProducerIdAndEpoch(1, 0), 0, Participants.ofPartitions(List.of(partition)), 10);
-        var groups = new CoordinatorLocator(GroupCoordinatorService.OFFSETS_TOPIC, () -> image, broker -> "");
+        var groups =
+                new CoordinatorLocator(GroupCoordinatorService.OFFSETS_TOPIC, () -> image, (broker, listener) -> "");
         var peers = new GrpcTransactionPeers(
                 new GrpcChannels(endpoint -> {
                     throw new AssertionError("no broker leads the partition");

@@ -105,7 +105,7 @@ class ProduceStreamTest {
     private ProduceStream stream(long bytesMax, int requestsMax) {
         DataPath path = new DataPath(
                 new MetadataPartitionResolver(
-                        1, cluster::image, id -> Optional.of(cluster.node(1).partition), broker -> ""),
+                        1, cluster::image, id -> Optional.of(cluster.node(1).partition), (broker, listener) -> ""),
                 new PartitionLookup.Ports(new SimulatedLoop(), () -> CompletableFuture.completedFuture(0L)),
                 new SystemClock(),
                 Runnable::run,

@@ -87,7 +87,7 @@ class GroupsServiceTest {
     private final GrpcChannels toController = quorum.channels();
     private final List<MetadataImage> image = new ArrayList<>(List.of(MetadataImage.EMPTY));
     private final CoordinatorLocator places = new CoordinatorLocator(
-            GroupCoordinatorService.OFFSETS_TOPIC, this::image, broker -> "client" + broker + ":9092");
+            GroupCoordinatorService.OFFSETS_TOPIC, this::image, (broker, listener) -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
             new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),
@@ -103,7 +103,10 @@ class GroupsServiceTest {
             new GroupApi(
                     shards,
                     new GroupRequestRouter(
-                            new GrpcPeerClient(toBrokers, loop), this::image, places, id -> "client" + id + ":9092"),
+                            new GrpcPeerClient(toBrokers, loop),
+                            this::image,
+                            places,
+                            (id, listener) -> "client" + id + ":9092"),
                     new InternalTopicCreator(
                             GroupCoordinatorService.OFFSETS_TOPIC,
                             new GrpcControllerForwarder(
@@ -116,7 +119,7 @@ class GroupsServiceTest {
                             new InternalTopicCreator.Environment(loop, () -> new UUID(8, 8)),
                             new InternalTopicCreator.Settings(1, 0)),
                     places,
-                    id -> "client" + id + ":9092",
+                    (id, listener) -> "client" + id + ":9092",
                     Authorizer.DISABLED),
             "CLIENT",
             loop));

@@ -48,7 +48,7 @@ class JoinStreamTest {
                                     new CoordinatorLocator(
                                             GroupCoordinatorService.OFFSETS_TOPIC,
                                             () -> MetadataImage.EMPTY,
-                                            broker -> "")),
+                                            (broker, listener) -> "")),
                             GroupSettings.defaults(),
                             List.of(new UniformAssignor()),
                             GroupQuota.unlimited(),

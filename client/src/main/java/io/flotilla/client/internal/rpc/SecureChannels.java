@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds TLS and the login to a client's channels, and reports a rejected certificate as an error that is not retried.
- * Thread-safe.
+ * Adds TLS, the login or both to a client's channels, and reports a rejected certificate as an error that is not
+ * retried. Thread-safe.
  */
 public final class SecureChannels implements ClientInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(SecureChannels.class);
@@ -41,25 +41,27 @@ public final class SecureChannels implements ClientInterceptor {
     private static final Pattern CERTIFICATE_ALERT = Pattern.compile("(?i)alert.*(certificate|unknown_ca)");
 
     private final KeyMaterial material;
-    private final SslContext context;
+    private final Optional<SslContext> context;
     private final Optional<Login> login;
 
     /** The last header that was read successfully; used while a token file is being replaced. */
     private volatile String header;
 
-    /** A client's settings for {@code SSL} or {@code SASL_SSL}. */
+    /** A client's settings for any protocol but {@code PLAINTEXT}. */
     public record Settings(
-            StoreFile keyStore, StoreFile trustStore, boolean verifiesHostNames, Optional<Login> login) {}
+            boolean tls, StoreFile keyStore, StoreFile trustStore, boolean verifiesHostNames, Optional<Login> login) {}
 
     /** Throws IllegalArgumentException if a file cannot be loaded. */
     SecureChannels(Settings settings) {
         try {
             this.material = new KeyMaterial(settings.keyStore(), settings.trustStore(), (chain, trust) -> {});
-            this.context = GrpcSslContexts.forClient()
-                    .keyManager(material.keyManager())
-                    .trustManager(material.trustManager(
-                            settings.verifiesHostNames(), certificate -> {}, CertificateException::new))
-                    .build();
+            this.context = !settings.tls()
+                    ? Optional.empty()
+                    : Optional.of(GrpcSslContexts.forClient()
+                            .keyManager(material.keyManager())
+                            .trustManager(material.trustManager(
+                                    settings.verifiesHostNames(), certificate -> {}, CertificateException::new))
+                            .build());
             this.login = settings.login();
             this.header = login.isPresent() ? login.get().header() : "";
         } catch (IOException e) {
@@ -74,7 +76,8 @@ public final class SecureChannels implements ClientInterceptor {
         } catch (IOException e) {
             LOG.warn("Keeping the earlier certificates: {}", e.getMessage());
         }
-        builder.sslContext(context).intercept(this);
+        context.ifPresentOrElse(builder::sslContext, builder::usePlaintext);
+        builder.intercept(this);
     }
 
     @Override
