@@ -4,9 +4,9 @@
 #   docker compose -f docker/compose.yaml exec node-1 flotilla topics --bootstrap-server node-1:9092 --create --topic greetings
 #   docker compose -f docker/compose.yaml down           (-v deletes the data, too)
 #
-# Other containers of the network reach the nodes by name. For clients on the host start them with
-# FLOTILLA_HOST=127.0.0.1, for clients elsewhere with FLOTILLA_HOST=ADDRESS and FLOTILLA_PUBLISH=0.0.0.0:
-# that is the address at which the nodes say they are.
+# Each node has two client listeners. Other containers of the network use CLIENT, at node-1:9092, node-2:9102 and
+# node-3:9112. Programs on the host use OUTSIDE, at the same ports of 127.0.0.1. For clients on other hosts, start with
+# FLOTILLA_HOST=ADDRESS, which OUTSIDE then advertises, and FLOTILLA_PUBLISH=0.0.0.0.
 # Metrics and health checks are on ports 9095, 9105 and 9115 of the host: curl 127.0.0.1:9095/health/ready
 services:
   node-1:
@@ -17,11 +17,12 @@ services:
     environment:
       FLOTILLA_NODE_ID: "1"
       FLOTILLA_CLUSTER_ID: compose
-      FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9092,INTERNAL://0.0.0.0:9093
-      FLOTILLA_ADVERTISED_LISTENERS: CLIENT://${FLOTILLA_HOST:-node-1}:9092,INTERNAL://node-1:9093
+      FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9092,OUTSIDE://0.0.0.0:9192,INTERNAL://0.0.0.0:9093
+      FLOTILLA_ADVERTISED_LISTENERS: CLIENT://node-1:9092,OUTSIDE://${FLOTILLA_HOST:-127.0.0.1}:9092,INTERNAL://node-1:9093
+      FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP: OUTSIDE:PLAINTEXT
       FLOTILLA_CONTROLLER_QUORUM_VOTERS: 1@node-1:9094,2@node-2:9094,3@node-3:9094
       FLOTILLA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: node-1:9093,node-2:9093,node-3:9093
-    ports: ["${FLOTILLA_PUBLISH:-127.0.0.1}:9092:9092", "${FLOTILLA_PUBLISH:-127.0.0.1}:9095:9095"]
+    ports: ["${FLOTILLA_PUBLISH:-127.0.0.1}:9092:9192", "${FLOTILLA_PUBLISH:-127.0.0.1}:9095:9095"]
     volumes: ["node-1:/var/lib/flotilla"]
 
   node-2:
@@ -32,11 +33,12 @@ services:
     environment:
       FLOTILLA_NODE_ID: "2"
       FLOTILLA_CLUSTER_ID: compose
-      FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9102,INTERNAL://0.0.0.0:9093
-      FLOTILLA_ADVERTISED_LISTENERS: CLIENT://${FLOTILLA_HOST:-node-2}:9102,INTERNAL://node-2:9093
+      FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9102,OUTSIDE://0.0.0.0:9192,INTERNAL://0.0.0.0:9093
+      FLOTILLA_ADVERTISED_LISTENERS: CLIENT://node-2:9102,OUTSIDE://${FLOTILLA_HOST:-127.0.0.1}:9102,INTERNAL://node-2:9093
+      FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP: OUTSIDE:PLAINTEXT
       FLOTILLA_CONTROLLER_QUORUM_VOTERS: 1@node-1:9094,2@node-2:9094,3@node-3:9094
       FLOTILLA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: node-1:9093,node-2:9093,node-3:9093
-    ports: ["${FLOTILLA_PUBLISH:-127.0.0.1}:9102:9102", "${FLOTILLA_PUBLISH:-127.0.0.1}:9105:9095"]
+    ports: ["${FLOTILLA_PUBLISH:-127.0.0.1}:9102:9192", "${FLOTILLA_PUBLISH:-127.0.0.1}:9105:9095"]
     volumes: ["node-2:/var/lib/flotilla"]
 
   node-3:
@@ -47,11 +49,12 @@ services:
     environment:
       FLOTILLA_NODE_ID: "3"
       FLOTILLA_CLUSTER_ID: compose
-      FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9112,INTERNAL://0.0.0.0:9093
-      FLOTILLA_ADVERTISED_LISTENERS: CLIENT://${FLOTILLA_HOST:-node-3}:9112,INTERNAL://node-3:9093
+      FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9112,OUTSIDE://0.0.0.0:9192,INTERNAL://0.0.0.0:9093
+      FLOTILLA_ADVERTISED_LISTENERS: CLIENT://node-3:9112,OUTSIDE://${FLOTILLA_HOST:-127.0.0.1}:9112,INTERNAL://node-3:9093
+      FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP: OUTSIDE:PLAINTEXT
       FLOTILLA_CONTROLLER_QUORUM_VOTERS: 1@node-1:9094,2@node-2:9094,3@node-3:9094
       FLOTILLA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: node-1:9093,node-2:9093,node-3:9093
-    ports: ["${FLOTILLA_PUBLISH:-127.0.0.1}:9112:9112", "${FLOTILLA_PUBLISH:-127.0.0.1}:9115:9095"]
+    ports: ["${FLOTILLA_PUBLISH:-127.0.0.1}:9112:9192", "${FLOTILLA_PUBLISH:-127.0.0.1}:9115:9095"]
     volumes: ["node-3:/var/lib/flotilla"]
 
 volumes:

@@ -24,7 +24,7 @@ flotilla=/opt/flotilla/scripts/flotilla
 properties=${FLOTILLA_PROPERTIES:-/etc/flotilla/server.properties}
 
 # port_of NAME LISTENERS: the port of a listener in NAME://host:port,...
-port_of() { sed -n "s|.*$1://[^,]*:\([0-9][0-9]*\).*|\1|p" <<<"$2"; }
+port_of() { sed -n "s|.*, *$1://[^,]*:\([0-9][0-9]*\).*|\1|p" <<<",$2"; }
 
 if [ "${1:-}" = healthy ]; then
   # shellcheck source=scripts/lib.sh
@@ -47,9 +47,8 @@ if [ -n "$others" ] && [ -z "${FLOTILLA_CLUSTER_ID:-}" ]; then
   exit 2
 fi
 advertised=
-for name in CLIENT INTERNAL RAFT; do
-  port=$(port_of "$name" "$listeners")
-  [ -z "$port" ] || advertised+="${advertised:+,}$name://$(hostname):$port"
+for listener in ${listeners//,/ }; do
+  advertised+="${advertised:+,}${listener%%://*}://$(hostname):${listener##*:}"
 done
 : "${FLOTILLA_NODE_ID:=$id}" "${FLOTILLA_LISTENERS:=$listeners}" "${FLOTILLA_ADVERTISED_LISTENERS:=$advertised}"
 : "${FLOTILLA_LOG_DIRS:=/var/lib/flotilla/data}" "${FLOTILLA_CLUSTER_ID:=single-node}"

@@ -19,8 +19,8 @@ class ImageChaosTest {
     private static final long DEBIAN_BYTES = 115_000_000;
 
     /** A loopback address that is unlikely to be in use. */
-    private static final Map<String, String> ENVIRONMENT =
-            Map.of("FLOTILLA_IMAGE", ImageUnderTest.NAME, "FLOTILLA_PUBLISH", "127.0.0.77");
+    private static final Map<String, String> ENVIRONMENT = Map.of(
+            "FLOTILLA_IMAGE", ImageUnderTest.NAME, "FLOTILLA_PUBLISH", "127.0.0.77", "FLOTILLA_HOST", "127.0.0.77");
 
     private final String project =
             "flotilla-test-" + UUID.randomUUID().toString().substring(0, 8);
@@ -57,7 +57,7 @@ class ImageChaosTest {
     }
 
     @Test
-    void composeClusterProducesAndConsumesARecord() throws IOException, InterruptedException {
+    void composeClusterServesClientsInsideAndOutside() throws IOException, InterruptedException {
         up = true;
         compose("", "up", "-d");
         String all = "node-1:9092,node-2:9102,node-3:9112";
@@ -79,6 +79,11 @@ class ImageChaosTest {
         List<String> command = new ArrayList<>(consume);
         command.addAll(once);
         assertThat(flotilla("", "node-3", command.toArray(String[]::new))).contains("carried\n");
+
+        List<String> outside = new ArrayList<>(List.of("scripts/flotilla"));
+        outside.addAll(command);
+        outside.set(outside.indexOf(all), "127.0.0.77:9102");
+        assertThat(ImageUnderTest.run(Map.of(), "", outside)).contains("carried\n");
     }
 
     @AfterEach
