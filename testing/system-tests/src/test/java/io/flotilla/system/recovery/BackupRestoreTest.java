@@ -122,7 +122,7 @@ class BackupRestoreTest {
         assertThat(fails(tool.restore(id, backup, "--rejoin"))).contains("must rejoin as a new voter");
         var patience = new QuorumAdmin.Patience(TIMEOUT, step -> {});
         cluster.admin().quorum().removeController(id, patience);
-        tool.configureToJoin(id);
+        tool.configure(id, true, SERVER);
         assertThat(succeeds(tool.restore(id, backup, "--rejoin"))).contains("add-controller");
         cluster.node(id).start();
         cluster.admin().quorum().addController(id, cluster.layout().internal(id), patience);
@@ -201,6 +201,39 @@ class BackupRestoreTest {
         send(fresh, "bills", "second");
         send(survivor, "bills", "survivor");
         assertThat(poll(reader("bills"), 3)).containsExactly("first", "second", "survivor");
+    }
+
+    @Test
+    void controllerAndBrokerWithTwoDisksAreRestoredAtOtherAddressesAndPaths() throws IOException {
+        createControllerAndBroker();
+        cluster.start();
+        for (String topic : List.of("orders", "bills")) { // one in each directory
+            cluster.createTopic(new NewTopic(topic, 1, 1));
+            send(producer(Map.of()), topic, "old");
+        }
+        cluster.stop(2, 1);
+        succeeds(tool.create(1, backup));
+        succeeds(tool.create(2, backup));
+
+        createControllerAndBroker();
+        assertThat(fails(tool.restore(2, backup, "--generation=1", "--override=log.dirs=" + cluster.data(2))))
+                .contains("had 2 log directories");
+        succeeds(tool.restore(1, backup, "--generation=1"));
+        succeeds(tool.restore(2, backup, "--generation=1"));
+        cluster.start();
+
+        for (String topic : List.of("orders", "bills")) {
+            send(producer(Map.of()), topic, "new");
+            assertThat(poll(reader(topic), 2)).containsExactly("old", "new");
+        }
+    }
+
+    private void createControllerAndBroker() {
+        cluster = open(InProcessCluster.ofBrokers(2));
+        tool = new BackupTool(cluster);
+        tool.configure(1, false, Map.of("cluster.id", "moved"));
+        tool.configure(
+                2, false, Map.of("cluster.id", "moved", "log.dirs", cluster.data(2) + "-a," + cluster.data(2) + "-b"));
     }
 
     private void start(int nodes) {

@@ -13,16 +13,15 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Runs {@code flotilla backup} in this JVM on the nodes of a cluster. */
 final class BackupTool {
     private final InProcessCluster cluster;
 
-    /** The controllers whose file has a RAFT listener in place of controller.quorum.voters. */
-    private final Set<Integer> joining = new TreeSet<>();
+    /** The nodes whose properties differ from the layout's. */
+    private final Map<Integer, Map<String, String>> configured = new TreeMap<>();
 
     BackupTool(InProcessCluster cluster) {
         this.cluster = cluster;
@@ -60,13 +59,16 @@ final class BackupTool {
         MoreFiles.deleteRecursively(cluster.data(id), RecursiveDeleteOption.ALLOW_INSECURE);
     }
 
-    void configureToJoin(int id) {
-        joining.add(id);
-        cluster.put(id, InProcessCluster.newNode(properties(id)));
+    /** @param joins whether a controller has a RAFT listener in place of controller.quorum.voters */
+    void configure(int id, boolean joins, Map<String, String> overrides) {
+        Map<String, String> properties = cluster.layout().properties(id, cluster.home(id), joins);
+        properties.putAll(overrides);
+        configured.put(id, properties);
+        cluster.put(id, InProcessCluster.newNode(properties));
     }
 
     private Map<String, String> properties(int id) {
-        return cluster.layout().properties(id, cluster.home(id), joining.contains(id));
+        return configured.getOrDefault(id, cluster.layout().properties(id, cluster.home(id), false));
     }
 
     private String file(int id) throws IOException {
