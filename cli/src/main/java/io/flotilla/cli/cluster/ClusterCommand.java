@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
 /** Describes the cluster, or waits until it is ready. */
 @Command(
         name = "cluster",
-        description = "Describe the cluster's brokers, print its id, or wait until it is ready.",
+        description = "Describe the cluster's brokers, print its id, unregister a broker, or wait until it is ready.",
         mixinStandardHelpOptions = true)
 public final class ClusterCommand {
     private static final Clock CLOCK = new SystemClock();
@@ -45,6 +45,26 @@ public final class ClusterCommand {
             out().println("Cluster ID: " + admin.describeCluster().clusterId());
             out().flush();
         }
+        return 0;
+    }
+
+    @Command(
+            name = "unregister",
+            description = "Remove a broker's registration; 'flotilla brokers --decommission' drains it first.",
+            mixinStandardHelpOptions = true)
+    int unregister(
+            @Mixin ClusterOptions cluster,
+            @Option(
+                            names = {"-i", "--id"},
+                            required = true,
+                            paramLabel = "ID",
+                            description = "the broker's id")
+                    int id)
+            throws IOException, CommandFailure {
+        try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            admin.unregisterBroker(id);
+        }
+        print("Broker " + id + " is no longer registered.");
         return 0;
     }
 
