@@ -92,7 +92,8 @@ public record ConsumerConfig(
                 values.integer(FETCH_MAX_WAIT_MS, 0),
                 ResetPolicy.valueOf(reset.toUpperCase(Locale.ROOT)),
                 client.requestTimeoutMs(),
-                new FetchSettings.Pauses(client.retries(), client.reconnects()));
+                new FetchSettings.Pauses(client.retries(), client.reconnects()),
+                values.text(CLIENT_RACK));
         return new ConsumerConfig(
                 client,
                 settings,

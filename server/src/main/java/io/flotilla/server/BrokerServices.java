@@ -9,6 +9,7 @@ import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.MetadataPartitionResolver;
 import io.flotilla.broker.api.data.PartitionLookup;
 import io.flotilla.broker.api.data.ProducerIdSource;
+import io.flotilla.broker.api.data.RackAwareReplicaSelector;
 import io.flotilla.broker.api.data.RequestEvents;
 import io.flotilla.broker.api.data.StreamLimits;
 import io.flotilla.broker.api.group.GroupApi;
@@ -216,6 +217,7 @@ final class BrokerServices {
                 rpc,
                 listener,
                 events,
-                base.security.authorizer());
+                base.security.authorizer(),
+                new RackAwareReplicaSelector(base.config.replication().followerFetching(), isolationDetector(base)));
     }
 }

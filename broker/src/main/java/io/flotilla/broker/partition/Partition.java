@@ -518,6 +518,8 @@ public final class Partition implements FollowerPartition {
     private void publishCommittedLog() {
         if (role instanceof LeaderReplica && activePause == null) {
             publisher().publish(log(), role.highWatermark(), role.leaderEpoch());
+        } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && activePause == null) {
+            publisher().publishAsFollower(log(), role.highWatermark(), role.leaderEpoch());
         } else {
             publisher().withdraw();
         }

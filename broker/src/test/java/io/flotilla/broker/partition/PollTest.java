@@ -69,7 +69,7 @@ class PollTest implements FetchApi.PollCallback {
         var path = new DataPath(partitions, null, leader.clock, Runnable::run, StreamLimits.defaults(), "CLIENT");
         var topic = new TopicReference("orders", Optional.empty());
         var caller = new CallContext(CallContext.ANONYMOUS, "", "", "CLIENT", Long.MAX_VALUE, "");
-        var params = new PollParams(topic, 0, Partition.ANY_EPOCH, 0, 1 << 20, onLoop, false);
+        var params = new PollParams(topic, 0, Partition.ANY_EPOCH, 0, 1 << 20, onLoop, false, "");
         new FetchApi(path).poll(params, caller, leader.clock.nanos(), watch, this);
     }
 

@@ -7,9 +7,12 @@ import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +44,17 @@ public record GatewayContext(
     public static final FlotillaError ISOLATED = FlotillaError.notApplied(
             ErrorCode.LEADER_NOT_AVAILABLE,
             "this broker can reach neither the controller nor a working leader; retry on another broker");
+
+    /** This broker's rack; empty if it has none or has not registered yet. */
+    public String rack() {
+        BrokersImage brokers = image.get().brokers();
+        return brokers.all().stream()
+                .filter(broker -> !broker.fenced()
+                        && brokers.internalEndpoint(broker.brokerId()).equals(Optional.of(self)))
+                .findFirst()
+                .flatMap(BrokerRegistration::rack)
+                .orElse("");
+    }
 
     /** Equal hashes get the same loop. */
     public ControlLoop loop(int hash) {

@@ -190,7 +190,8 @@ final class BudgetedFetchTransport implements FetchTransport {
                         command.offset(),
                         bytesMax,
                         new MaxWait(1, waitMs),
-                        (int) Math.max(1, lease.bytes())));
+                        (int) Math.max(1, lease.bytes()),
+                        command.rack()));
     }
 
     /** Replaces a fetch of the same partition, which the fetcher has abandoned after a seek or a leader change. */

@@ -118,7 +118,8 @@ final class RecordFeed {
                 Integer.MAX_VALUE,
                 reset,
                 Integer.MAX_VALUE,
-                new FetchSettings.Pauses(Limits.RETRY_BACKOFF, Limits.RETRY_BACKOFF));
+                new FetchSettings.Pauses(Limits.RETRY_BACKOFF, Limits.RETRY_BACKOFF),
+                context.rack());
         this.fetcher = new Fetcher(settings, new Fetcher.Ports(metadata, transport, events, lookup, random));
     }
 

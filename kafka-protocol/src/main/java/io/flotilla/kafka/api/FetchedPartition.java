@@ -2,10 +2,12 @@ package io.flotilla.kafka.api;
 
 import io.flotilla.broker.api.data.PollParams;
 import io.flotilla.broker.log.segment.LogSlice;
+import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.FetchResult;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.record.SliceReader;
 import io.flotilla.kafka.record.StoredRecords;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Objects;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -26,6 +28,7 @@ final class FetchedPartition {
     private final int bytesMax;
     private final short version;
     private final boolean readCommitted;
+    private final String rack;
 
     /** The client's fetch offset, unless {@link #skipEmptyBatches} has advanced it. */
     private long fetchOffset;
@@ -45,7 +48,8 @@ final class FetchedPartition {
     /** The size of the batches that were read, if they have no records and end at an open transaction; otherwise 0. */
     private int blockedEmptyBytes;
 
-    FetchedPartition(SessionPartition wanted, short version, boolean readCommitted) {
+    FetchedPartition(SessionPartition wanted, short version, boolean readCommitted, String rack) {
+        this.rack = rack;
         this.readCommitted = readCommitted;
         this.wanted = wanted;
         this.version = version;
@@ -61,10 +65,17 @@ final class FetchedPartition {
 
     /** Clears the last result, and returns the parameters for the next poll. */
     PollParams poll(int shareBytes, boolean onLoop) {
-        StoredRecords.release(response.setErrorCode(Errors.NONE.code()));
+        StoredRecords.release(response.setErrorCode(Errors.NONE.code()).setPreferredReadReplica(-1));
         int maxBytes = (int) Math.min((long) bytesMax + FRAMING_BYTES, shareBytes);
         return new PollParams(
-                key().topic(), key().partition(), wanted.leaderEpoch, fetchOffset, maxBytes, onLoop, readCommitted);
+                key().topic(),
+                key().partition(),
+                wanted.leaderEpoch,
+                fetchOffset,
+                maxBytes,
+                onLoop,
+                readCommitted,
+                rack);
     }
 
     void onResult(FetchResult result) {
@@ -72,12 +83,20 @@ final class FetchedPartition {
         nextOffset = result.records().nextOffset();
         response.setHighWatermark(result.highWatermark())
                 .setLastStableOffset(result.lastStableOffset())
-                .setLogStartOffset(result.logStart());
+                .setLogStartOffset(result.logStart())
+                .setPreferredReadReplica(result.preferredReadReplica());
     }
 
     void onFailure(FlotillaError error) {
-        Errors code = KafkaErrors.ofFetch(error, version);
+        // Only clients that fetch from followers expect OFFSET_NOT_AVAILABLE.
+        Errors code = error.code() == ErrorCode.OFFSET_NOT_AVAILABLE && !rack.isEmpty()
+                ? Errors.OFFSET_NOT_AVAILABLE
+                : KafkaErrors.ofFetch(error, version);
         response.setErrorCode(code.code());
+        if (!rack.isEmpty() && wanted.leaderEpoch == Partition.ANY_EPOCH && code == Errors.NOT_LEADER_OR_FOLLOWER) {
+            // librdkafka 2.0 sends no epoch, and after this error alone stays with a follower for five minutes.
+            error.leader().ifPresent(leader -> response.setPreferredReadReplica(leader.brokerId()));
+        }
         if (version >= LEADER_HINT_VERSION) {
             error.leader()
                     .ifPresent(leader -> response.currentLeader()
@@ -90,9 +109,11 @@ final class FetchedPartition {
         return slice == null ? 0 : slice.length();
     }
 
-    /** Whether waiting cannot add records: the poll failed, or the slice ends before the readable batches do. */
+    /** Whether waiting cannot add records: the poll failed or was redirected, or more readable batches follow. */
     boolean isComplete() {
-        return response.errorCode() != Errors.NONE.code() || nextOffset < readableEnd();
+        return response.errorCode() != Errors.NONE.code()
+                || FetchResponse.isPreferredReplica(response)
+                || nextOffset < readableEnd();
     }
 
     private long readableEnd() {

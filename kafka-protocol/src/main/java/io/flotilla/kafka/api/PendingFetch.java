@@ -145,7 +145,8 @@ final class PendingFetch {
         partitions.clear();
         for (SessionPartition wanted : session.activePartitions()) {
             FetchedPartition partition = wanted.fetched == null
-                    ? new FetchedPartition(wanted, version, body.isolationLevel() == IsolationLevel.READ_COMMITTED.id())
+                    ? new FetchedPartition(
+                            wanted, version, body.isolationLevel() == IsolationLevel.READ_COMMITTED.id(), body.rackId())
                     : wanted.fetched;
             wanted.fetched = partition;
             partitions.add(partition);
@@ -467,7 +468,7 @@ final class PendingFetch {
         @Override
         public void onResult(FetchResult fetched) {
             partition.onResult(fetched);
-            partition.wanted.idle = partition.wanted.fetchOffset >= fetched.highWatermark();
+            partition.wanted.idle = !fetched.isRedirect() && partition.wanted.fetchOffset >= fetched.highWatermark();
             round.onPollFinished();
         }
 

@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,12 +53,12 @@ final class SessionPartition {
         leaderEpoch = Math.max(Partition.ANY_EPOCH, request.currentLeaderEpoch());
     }
 
-    /** Records a result as sent, and returns whether it has an error or offsets that the client does not know. */
+    /** Records a result as sent, and returns whether it has an error, a redirect or new offsets. */
     boolean onResponse(PartitionData result) {
         boolean failed = result.errorCode() != Errors.NONE.code();
         boolean changed = result.highWatermark() != sentHighWatermark || result.logStartOffset() != sentLogStart;
         sentHighWatermark = failed ? -1 : result.highWatermark(); // so that the next success is reported
         sentLogStart = result.logStartOffset();
-        return failed || changed;
+        return failed || changed || FetchResponse.isPreferredReplica(result);
     }
 }

@@ -67,7 +67,10 @@ public record FeatureRange(int min, int max) {
      */
     public static final int KV = 12;
 
-    /** From this level on: brokers can be unregistered, and the controller can move replicas by itself. */
+    /**
+     * From this level on: brokers can be unregistered, the controller can move replicas by itself, and leaders redirect
+     * consumers to followers.
+     */
     public static final int BROKER_REMOVAL = 13;
 
     public FeatureRange {

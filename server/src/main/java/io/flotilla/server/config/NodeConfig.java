@@ -50,6 +50,8 @@ public record NodeConfig(
     /** The name of the Raft listener, which a controller that joins an existing quorum must configure. */
     public static final String RAFT_LISTENER = BrokerRegistration.RAFT_LISTENER;
 
+    static final String RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+
     private static final String HIDDEN = "[hidden]";
     private static final String METADATA_FOLDER = "__metadata";
 
@@ -128,9 +130,13 @@ public record NodeConfig(
      */
     public record Scrub(int bytesPerSecond, int intervalMs) {}
 
-    /** The timing of broker liveness and replication. */
+    /** The settings of broker liveness and replication. */
     public record Replication(
-            int replicaLagTimeMaxMs, int sessionTimeoutMs, int heartbeatIntervalMs, boolean controlledShutdown) {}
+            int replicaLagTimeMaxMs,
+            int sessionTimeoutMs,
+            int heartbeatIntervalMs,
+            boolean controlledShutdown,
+            boolean followerFetching) {}
 
     /**
      * A key and its value.
@@ -224,7 +230,8 @@ public record NodeConfig(
                         properties.number(ServerKey.REPLICA_LAG_TIME_MAX_MS),
                         properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS),
-                        properties.flag(ServerKey.CONTROLLED_SHUTDOWN_ENABLE)),
+                        properties.flag(ServerKey.CONTROLLED_SHUTDOWN_ENABLE),
+                        !properties.text(ServerKey.REPLICA_SELECTOR_CLASS).isEmpty()),
                 new BrokerClock.Settings(
                         properties.number(ServerKey.BROKER_CLOCK_SKEW_MAX_MS),
                         properties.number(ServerKey.BROKER_CLOCK_SETTLE_MS)),

@@ -47,6 +47,7 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.NUM_PARTITION_LOOPS,
             ServerKey.NUM_RECOVERY_THREADS_PER_DATA_DIR,
             ServerKey.REPLICA_LAG_TIME_MAX_MS,
+            ServerKey.REPLICA_SELECTOR_CLASS,
             ServerKey.BROKER_CLOCK_SKEW_MAX_MS,
             ServerKey.BROKER_CLOCK_SETTLE_MS,
             ServerKey.BROKER_HEARTBEAT_INTERVAL_MS,

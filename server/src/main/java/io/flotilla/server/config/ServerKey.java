@@ -390,6 +390,11 @@ public enum ServerKey {
             "3000",
             ValueCheck.between(250, 600_000),
             "a follower that lags for longer than this is removed from the ISR"),
+    REPLICA_SELECTOR_CLASS(
+            "replica.selector.class",
+            NodeConfig.RACK_AWARE_SELECTOR,
+            ValueCheck.oneOf("", NodeConfig.RACK_AWARE_SELECTOR),
+            "sends a consumer to an in-sync replica in its client.rack; empty keeps consumers on the leader"),
     BROKER_SESSION_TIMEOUT_MS(
             "broker.session.timeout.ms",
             "3000",

@@ -184,6 +184,24 @@ class KafkaFilesTest {
     }
 
     @Test
+    void migrationKeepsTheReplicaSelector() throws Exception {
+        String line = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector";
+
+        String migrated = ConfigMigration.migrate(file(ZOOKEEPER + line), "");
+
+        assertThat(migrated.lines()).contains(line);
+        assertThat(load(migrated).replication().followerFetching()).isTrue();
+    }
+
+    @Test
+    void anEmptyReplicaSelectorKeepsConsumersOnTheLeaderAndAPluginIsRejected() throws Exception {
+        assertThat(load(STOCK + "replica.selector.class=").replication().followerFetching())
+                .isFalse();
+        assertThatThrownBy(() -> load(STOCK + "replica.selector.class=com.example.Selector"))
+                .hasMessageContainingAll("com.example.Selector", "RackAwareReplicaSelector");
+    }
+
+    @Test
     void migrationKeepsNodeTrafficOnTheInterBrokerInterface() throws Exception {
         String migrated = ConfigMigration.migrate(file(ZOOKEEPER + """
                 listeners=EXT://0.0.0.0:9092,REPL://private:9094

@@ -27,8 +27,9 @@ public record DataPath(
         StreamLimits settings,
         String listener,
         RequestEvents events,
-        Authorizer authorizer) {
-    /** Without metrics or ACLs. */
+        Authorizer authorizer,
+        ReplicaSelector replicas) {
+    /** Without metrics, ACLs or follower fetching. */
     public DataPath(
             PartitionResolver partitions,
             PartitionLookup.Ports lookups,
@@ -36,7 +37,16 @@ public record DataPath(
             Executor readers,
             StreamLimits settings,
             String listener) {
-        this(partitions, lookups, clock, readers, settings, listener, RequestEvents.NONE, Authorizer.DISABLED);
+        this(
+                partitions,
+                lookups,
+                clock,
+                readers,
+                settings,
+                listener,
+                RequestEvents.NONE,
+                Authorizer.DISABLED,
+                ReplicaSelector.LEADER_ONLY);
     }
 
     /**

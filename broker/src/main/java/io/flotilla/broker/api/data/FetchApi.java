@@ -15,6 +15,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.IsolationLevel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates fetch requests and submits them to their partitions. One instance per stream or connection, called by one
@@ -31,6 +32,9 @@ public final class FetchApi {
 
     /** Time on top of max_wait_ms that a fetch may wait for a just-created partition to become available. */
     private static final long NEW_PARTITION_WAIT_NANOS = 2_000_000_000L;
+
+    /** A follower's longest wait. The consumer's next fetch finds out whether the follower is still in the ISR. */
+    private static final long FOLLOWER_WAIT_NANOS_MAX = 1_000_000_000L;
 
     private final DataPath path;
     private final PartitionLookup lookup;
@@ -76,7 +80,8 @@ public final class FetchApi {
                             READ,
                             topic,
                             ResultCallback.of(
-                                    partition -> callback.onSubmitted(partition.fetch(params, reply)),
+                                    partition -> callback.onSubmitted(partition.fetch(
+                                            selectReplica(partition, params, request.getRack(), nowNanos), reply)),
                                     callback::onFailure)));
         } catch (FlotillaException e) {
             callback.onFailure(e.error());
@@ -94,7 +99,7 @@ public final class FetchApi {
         ResultCallback<Partition> found = ResultCallback.of(
                 partition -> {
                     watch.start(partition.publisher());
-                    poll(partition, params, poll.onLoop(), callback);
+                    poll(partition, selectReplica(partition, params, poll.rack(), nowNanos), poll.onLoop(), callback);
                 },
                 callback::onFailure);
         try {
@@ -108,8 +113,31 @@ public final class FetchApi {
         }
     }
 
+    private FetchParams selectReplica(Partition partition, FetchParams params, String rack, long nowNanos) {
+        if (rack.isEmpty()) {
+            return params;
+        }
+        int replica = path.replicas().select(path.partitions().image(), partition.id(), rack);
+        long waitNanos = params.deadlineNanos() - nowNanos;
+        return params.withReplica(
+                replica,
+                nowNanos
+                        + (replica == FetchParams.LOCAL_REPLICA
+                                ? Math.min(waitNanos, FOLLOWER_WAIT_NANOS_MAX)
+                                : waitNanos));
+    }
+
+    /** Null if only the partition's loop can respond. */
+    private static @Nullable CommittedLog publishedLog(Partition partition, FetchParams params) {
+        return switch (params.replica()) {
+            case FetchParams.LEADER -> partition.publisher().current();
+            case FetchParams.LOCAL_REPLICA -> partition.publisher().ofFollower();
+            default -> null;
+        };
+    }
+
     private void poll(Partition partition, FetchParams params, boolean onLoop, PollCallback callback) {
-        CommittedLog log = onLoop ? null : partition.publisher().current();
+        CommittedLog log = onLoop ? null : publishedLog(partition, params);
         if (log == null || !log.covers(params) || !isLatestEpoch(partition, log)) {
             partition.fetch(params, callback);
         } else if (params.offset() < log.readableEnd(params.readCommitted())) {

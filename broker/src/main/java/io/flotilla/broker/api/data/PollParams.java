@@ -10,6 +10,7 @@ import io.flotilla.broker.api.TopicReference;
  * @param maxBytes size limit of the result; the first batch is returned even if it is larger
  * @param onLoop whether to run the fetch on the partition's loop, which alone detects an isolated leader (R13)
  * @param readCommitted see {@link io.flotilla.broker.partition.request.FetchParams}
+ * @param rack the consumer's client.rack; empty if it has none
  */
 public record PollParams(
         TopicReference topic,
@@ -18,4 +19,5 @@ public record PollParams(
         long offset,
         int maxBytes,
         boolean onLoop,
-        boolean readCommitted) {}
+        boolean readCommitted,
+        String rack) {}

@@ -61,7 +61,8 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
                 && image.brokers().all().stream().noneMatch(broker -> hearsFollower(broker.brokerId()));
     }
 
-    private boolean hearsFollower(int id) {
+    /** Whether the broker has an open replica stream to this one, and used it within a session timeout. */
+    public boolean hearsFollower(int id) {
         return id != brokerId && !isOlder(contacts.replicaHeardAtNanos(id), sessionNanos);
     }
 

@@ -9,12 +9,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes a leader's committed log to other threads, and notifies them when its high watermark, log start offset or
+ * Publishes a replica's committed log to other threads, and notifies them when its high watermark, log start offset or
  * leader epoch changes. A reader that calls {@link #watch} before {@link #current} misses no change. Only the
  * partition's loop publishes.
  */
 public final class CommittedLogPublisher {
     private volatile @Nullable CommittedLog current;
+    /** Null whenever {@link #current} is not. */
+    private volatile @Nullable CommittedLog ofFollower;
 
     /** Null if there are none. Written under the lock. */
     private volatile @Nullable Set<Consumer<CommittedLogPublisher>> watchers;
@@ -22,6 +24,11 @@ public final class CommittedLogPublisher {
     /** Null unless this replica leads and its log is readable. Any thread. */
     public @Nullable CommittedLog current() {
         return current;
+    }
+
+    /** Null unless this replica is a follower that serves consumers. Any thread. */
+    public @Nullable CommittedLog ofFollower() {
+        return ofFollower;
     }
 
     /** Calls the watcher once, on the loop, after the next change. It must not block. Any thread. */
@@ -46,10 +53,8 @@ public final class CommittedLogPublisher {
     public void publish(PartitionLog log, long highWatermark, int leaderEpoch) {
         LogView view = log.view();
         CommittedLog last = current;
-        if (last == null
-                || last.highWatermark() != highWatermark
-                || last.leaderEpoch() != leaderEpoch
-                || last.view().logStart() != view.logStart()) {
+        if (last == null || differs(last, view, highWatermark, leaderEpoch)) {
+            ofFollower = null;
             current = CommittedLog.of(log, highWatermark, leaderEpoch);
             notifyWatchers();
         } else if (last.view() != view) {
@@ -57,10 +62,30 @@ public final class CommittedLogPublisher {
         }
     }
 
+    /** As {@link #publish}, for a follower. */
+    public void publishAsFollower(PartitionLog log, long highWatermark, int leaderEpoch) {
+        LogView view = log.view();
+        CommittedLog last = ofFollower;
+        if (last == null || differs(last, view, highWatermark, leaderEpoch)) {
+            current = null;
+            ofFollower = CommittedLog.of(log, highWatermark, leaderEpoch);
+            notifyWatchers();
+        } else if (last.view() != view) {
+            ofFollower = CommittedLog.of(log, highWatermark, leaderEpoch);
+        }
+    }
+
+    private static boolean differs(CommittedLog last, LogView view, long highWatermark, int leaderEpoch) {
+        return last.highWatermark() != highWatermark
+                || last.leaderEpoch() != leaderEpoch
+                || last.view().logStart() != view.logStart();
+    }
+
     /** Clears the published log, so that fetches go through the partition's loop, and notifies the watchers. */
     public void withdraw() {
-        if (current != null) {
+        if (current != null || ofFollower != null) {
             current = null;
+            ofFollower = null;
             notifyWatchers();
         }
     }

@@ -210,6 +210,14 @@ public final class PartitionErrors {
                         + "]");
     }
 
+    /** Only the leader knows whether an offset above a follower's log end exists. */
+    public FlotillaError notReplicated(long offset, long logEnd) {
+        return notApplied(
+                ErrorCode.OFFSET_NOT_AVAILABLE,
+                "offset " + offset + " of partition " + partition + " is above this follower's log end offset " + logEnd
+                        + "; fetch from the leader");
+    }
+
     public FlotillaError deletionOutOfRange(long offset, long highWatermark) {
         return notApplied(
                 ErrorCode.OFFSET_OUT_OF_RANGE,

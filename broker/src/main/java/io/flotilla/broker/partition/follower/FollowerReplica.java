@@ -8,12 +8,16 @@ import io.flotilla.broker.log.FollowerAppendResult;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.partition.context.PartitionContext;
+import io.flotilla.broker.partition.context.PartitionErrors;
 import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.partition.context.PendingFetches;
 import io.flotilla.broker.partition.context.ReplicaRole;
 import io.flotilla.broker.partition.replication.ReceivedResponse;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.partition.replication.ReplicaResponseHeader;
+import io.flotilla.broker.partition.request.DelayedFetch;
+import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
@@ -25,6 +29,7 @@ import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The follower role in one leader epoch. Keeps one fetch in flight; its last response triggers the next. */
 public final class FollowerReplica implements ReplicaRole {
@@ -43,6 +48,10 @@ public final class FollowerReplica implements ReplicaRole {
 
     /** The first offset of the last open transaction that was fetched again; see {@link #mayMissMarker}. */
     private long refetchedOffset = -1;
+    /** The leader has confirmed that this log is a prefix of its own, and the log has not been truncated since. */
+    private boolean matchesLeader;
+    /** Null until a consumer fetches from this follower, so that other followers do no work for consumers. */
+    private @Nullable PendingFetches consumerFetches;
 
     public FollowerReplica(PartitionContext context, FollowerAssignment assignment, long highWatermark) {
         this.context = context;
@@ -229,6 +238,7 @@ public final class FollowerReplica implements ReplicaRole {
 
     /** Adopts the leader's high watermark and log start offset. The log must be a prefix of the leader's. */
     private void adoptLeaderOffsets(ReplicaResponseHeader header) {
+        matchesLeader = true;
         state.onLog(context.followerLog());
         state.adoptHighWatermark(header.highWatermark());
         context.log().compaction().advanceMarkerCleanup(Math.min(header.markerCleanupOffset(), state.highWatermark()));
@@ -265,6 +275,8 @@ public final class FollowerReplica implements ReplicaRole {
     }
 
     private void truncated() {
+        matchesLeader = false;
+        failConsumerFetches();
         state.onTruncated(context.followerLog());
         context.markDirty();
         sendFetch();
@@ -308,11 +320,82 @@ public final class FollowerReplica implements ReplicaRole {
         if (retryAtNanos != Long.MAX_VALUE && nowNanos - retryAtNanos >= 0) {
             sendFetch();
         }
-        return retryAtNanos != Long.MAX_VALUE;
+        if (consumerFetches != null) {
+            consumerFetches.expire(nowNanos, highWatermark(), leaderEpoch());
+        }
+        return retryAtNanos != Long.MAX_VALUE || (consumerFetches != null && !consumerFetches.isEmpty());
+    }
+
+    /** Serves a consumer up to this replica's high watermark (KIP-392). */
+    @Override
+    public void fetch(DelayedFetch fetch) {
+        FlotillaError error = checkFetch(fetch.params());
+        if (error != null) {
+            fetch.callback().onFailure(error);
+            return;
+        }
+        if (consumerFetches == null) {
+            consumerFetches = new PendingFetches(context);
+        }
+        consumerFetches.completeOrDelay(fetch, highWatermark(), leaderEpoch());
+        context.keepTicking();
+    }
+
+    private @Nullable FlotillaError checkFetch(FetchParams params) {
+        if (params.replica() != FetchParams.LOCAL_REPLICA || !isReadable()) {
+            return unavailableError();
+        }
+        PartitionErrors errors = context.errors();
+        FlotillaError epoch = errors.checkEpochWithoutHint(params.leaderEpoch(), leaderEpoch());
+        if (epoch != null) {
+            return params.leaderEpoch() < leaderEpoch()
+                    ? epoch.withLeader(unavailableError().leader().orElseThrow())
+                    : epoch;
+        }
+        if (params.offset() > context.log().logEnd()) {
+            return errors.notReplicated(params.offset(), context.log().logEnd());
+        }
+        return consumerFetches != null && consumerFetches.isFull()
+                ? errors.overloaded("fetches", context.settings().pendingFetchesMax())
+                : null;
+    }
+
+    /**
+     * After an unclean election, records below an earlier epoch's high watermark may diverge from the leader's. A log
+     * without committed records needs no confirmation, and its leader sends none.
+     */
+    private boolean isReadable() {
+        return matchesLeader || highWatermark() <= context.log().logStart();
+    }
+
+    /** Whether consumers have fetched from this follower, and may read its log now. */
+    public boolean servesConsumers() {
+        return consumerFetches != null && isReadable();
+    }
+
+    @Override
+    public void cancel(DelayedFetch fetch) {
+        if (consumerFetches != null) {
+            consumerFetches.cancel(fetch);
+        }
+    }
+
+    @Override
+    public void afterIteration(long nowNanos) {
+        if (consumerFetches != null) {
+            consumerFetches.onHighWatermark(highWatermark(), leaderEpoch());
+        }
+    }
+
+    private void failConsumerFetches() {
+        if (consumerFetches != null) {
+            consumerFetches.fail(unavailableError());
+        }
     }
 
     @Override
     public void end() {
+        failConsumerFetches();
         send(new ReplicaRequestType.Stop());
     }
 

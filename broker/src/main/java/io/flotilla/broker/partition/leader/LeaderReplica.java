@@ -23,6 +23,7 @@ import io.flotilla.broker.log.segment.LogView;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.context.PartitionErrors;
 import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.partition.context.PendingFetches;
 import io.flotilla.broker.partition.context.ReplicaRole;
 import io.flotilla.broker.partition.replication.FollowerStream;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
@@ -34,6 +35,7 @@ import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendRequest;
 import io.flotilla.broker.partition.request.AppendResult;
+import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.DelayedFetch;
 import io.flotilla.broker.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.partition.request.EpochEndParams;
@@ -391,6 +393,12 @@ public final class LeaderReplica implements ReplicaRole {
         } else if (params.offset() >= readableEnd(params.readCommitted()) && isIsolated()) {
             // An empty response would keep the consumer here while a new leader appends.
             fetch.callback().onFailure(context.errors().isolated());
+        } else if (mayRedirect(params)) {
+            followerFetches.addReadReplica(params.replica());
+            context.markDirty();
+            fetch.callback()
+                    .onResult(CommittedLog.of(context.log(), state.highWatermark(), state.leaderEpoch())
+                            .redirect(params));
         } else if (fetches.isFull()) {
             fetch.callback()
                     .onFailure(context.errors()
@@ -400,6 +408,13 @@ public final class LeaderReplica implements ReplicaRole {
         } else {
             completeOrDelay(fetch);
         }
+    }
+
+    /** Whether the selected follower has the fetch offset, and has fetched in this epoch (KIP-392). */
+    private boolean mayRedirect(FetchParams params) {
+        return params.replica() >= 0
+                && params.offset() >= Math.max(context.log().logStart(), deletions.followerLogStart(params.replica()))
+                && params.offset() <= Math.min(state.highWatermark(), state.reportedBy(params.replica()));
     }
 
     @Override
@@ -546,7 +561,7 @@ public final class LeaderReplica implements ReplicaRole {
             return;
         }
         completeAcks();
-        if ((state.highWatermark() > highWatermark && !fetches.isEmpty())
+        if ((state.highWatermark() > highWatermark && (!fetches.isEmpty() || followerFetches.hasReadReplicas()))
                 || !endQueries.isEmpty()
                 || !deletions.isEmpty()
                 || state.mayProposeAfterReport(from.brokerId())) {

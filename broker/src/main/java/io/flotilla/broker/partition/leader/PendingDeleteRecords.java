@@ -60,6 +60,11 @@ final class PendingDeleteRecords {
         starts.put(brokerId, logStart);
     }
 
+    /** The log start offset in the follower's last fetch. */
+    long followerLogStart(int brokerId) {
+        return starts.getOrDefault(brokerId, NOTHING);
+    }
+
     /**
      * Whether a follower may be in the ISR. To join, it must have reached the leader's log start offset, or its
      * election could restore deleted records. Existing members stay, and deletions wait for them.

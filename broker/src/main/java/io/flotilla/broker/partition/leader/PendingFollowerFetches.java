@@ -14,7 +14,9 @@ import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,9 @@ final class PendingFollowerFetches {
     /** By follower. */
     private final Map<Integer, SentOffsets> lastSent = new TreeMap<>();
 
+    /** The followers to which consumers were redirected. They get each new high watermark at once. */
+    private final Set<Integer> readReplicas = new TreeSet<>();
+
     private long ticks;
 
     PendingFollowerFetches(PartitionContext context, LeaderState leader) {
@@ -58,6 +63,14 @@ final class PendingFollowerFetches {
             ReplicaRequestType.Fetch fetch,
             ReplicaResponseCallback callback) {
         delayed.put(from.brokerId(), new Pending(from, request, fetch, callback, ticks, null));
+    }
+
+    void addReadReplica(int brokerId) {
+        readReplicas.add(brokerId);
+    }
+
+    boolean hasReadReplicas() {
+        return !readReplicas.isEmpty();
     }
 
     void drop(int brokerId) {
@@ -83,13 +96,14 @@ final class PendingFollowerFetches {
     }
 
     /**
-     * Completes the fetches for which records are available.
+     * Completes the fetches for which records are available, and those of read replicas with a stale high watermark.
      *
      * @param awaitingRound whether a log end query is waiting for followers to confirm the leader epoch (R15)
      */
     void completeWithRecords(boolean awaitingRound) {
         long logEnd = context.log().logEnd();
         respondIf(next -> next.fetch().logEnd() < logEnd
+                || (hasReadReplicas() && readReplicas.contains(next.from().brokerId()) && needsHighWatermark(next))
                 || (awaitingRound && next.request().seenRound() < leader.round()));
     }
 

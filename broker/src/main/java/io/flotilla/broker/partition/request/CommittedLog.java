@@ -11,7 +11,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's log, high watermark and last stable offset at one moment, from which any thread can serve a fetch.
+ * A replica's log, high watermark and last stable offset at one moment, from which any thread can serve a fetch.
  * Immutable.
  */
 public record CommittedLog(LogView view, long highWatermark, long lastStableOffset, int leaderEpoch) {
@@ -34,7 +34,18 @@ public record CommittedLog(LogView view, long highWatermark, long lastStableOffs
     }
 
     public FetchResult result(LogSlice records) {
-        return new FetchResult(records, highWatermark, lastStableOffset, view.logStart(), leaderEpoch);
+        return new FetchResult(records, highWatermark, lastStableOffset, view.logStart(), leaderEpoch, -1);
+    }
+
+    /** An empty result that sends the consumer to the fetch's replica. This log must cover the fetch. Does no I/O. */
+    public FetchResult redirect(FetchParams params) {
+        return new FetchResult(
+                skip(params).records(),
+                highWatermark,
+                lastStableOffset,
+                view.logStart(),
+                leaderEpoch,
+                params.replica());
     }
 
     /** Whether the fetch's epoch and offset are valid here. If not, only the partition's loop can respond. */

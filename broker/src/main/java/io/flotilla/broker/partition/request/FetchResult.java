@@ -7,7 +7,17 @@ import io.flotilla.broker.log.segment.LogSlice;
  *
  * @param records whole batches that the isolation level allows, the first containing the fetch offset; empty if none
  *     arrived in time. The receiver reads the slice off the loop and closes it.
- * @param leaderEpoch the responding leader's epoch
+ * @param leaderEpoch the responding replica's leader epoch
+ * @param preferredReadReplica the follower to fetch from instead, in which case there are no records; otherwise -1
  */
 public record FetchResult(
-        LogSlice records, long highWatermark, long lastStableOffset, long logStart, int leaderEpoch) {}
+        LogSlice records,
+        long highWatermark,
+        long lastStableOffset,
+        long logStart,
+        int leaderEpoch,
+        int preferredReadReplica) {
+    public boolean isRedirect() {
+        return preferredReadReplica >= 0;
+    }
+}

@@ -157,13 +157,16 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     }
 
     private static FetchResponse toResponse(long correlationId, FetchResult response) {
-        return FetchResponse.newBuilder()
+        FetchResponse.Builder fields = FetchResponse.newBuilder()
                 .setCorrelationId(correlationId)
                 .setHighWatermark(response.highWatermark())
                 .setLastStableOffset(response.lastStableOffset())
                 .setLogStartOffset(response.logStart())
-                .setLeaderEpoch(response.leaderEpoch())
-                .build();
+                .setLeaderEpoch(response.leaderEpoch());
+        if (response.isRedirect()) {
+            fields.setPreferredReadReplica(response.preferredReadReplica());
+        }
+        return fields.build();
     }
 
     private static BatchesResponse toResponse(long correlationId, FlotillaError error) {

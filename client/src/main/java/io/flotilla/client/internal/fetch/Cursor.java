@@ -43,6 +43,8 @@ final class Cursor {
 
     boolean paused;
 
+    final ReadReplica readReplica = new ReadReplica();
+
     @Nullable
     InFlightFetch flight;
 

@@ -32,7 +32,11 @@ final class FetchLinks {
     private long nextCorrelationId = 1;
 
     /** A fetch in flight. Its cursor may have abandoned it. */
-    record InFlightFetch(Cursor cursor, Location where, long sentNanos) {}
+    record InFlightFetch(Cursor cursor, Location where, int brokerId, long sentNanos) {
+        boolean isToFollower() {
+            return brokerId != where.leader().id();
+        }
+    }
 
     /** Receives the outcome of each fetch. */
     interface Listener {
@@ -118,19 +122,20 @@ final class FetchLinks {
         }
     }
 
-    /** Sends a fetch to a leader. Returns null during the reconnect backoff. */
+    /** Sends a fetch to a replica. Returns null during the reconnect backoff. */
     @Nullable
-    InFlightFetch read(Cursor cursor, Location where, long now) {
-        PooledStream pooled = link(where.leader()).streamWithCapacity(now);
+    InFlightFetch read(Cursor cursor, Location where, BrokerNode replica, long now) {
+        PooledStream pooled = link(replica).streamWithCapacity(now);
         FetchStream stream = pooled == null ? null : pooled.stream;
         if (pooled == null || stream == null) {
             return null;
         }
         long id = nextCorrelationId++;
-        InFlightFetch flight = new InFlightFetch(cursor, where, now);
+        InFlightFetch flight = new InFlightFetch(cursor, where, replica.id(), now);
         pooled.flights.put(id, flight);
+        String rack = cursor.readReplica.maySendRack(now) ? settings.rack() : "";
         stream.send(new FetchCommand(
-                id, where, cursor.offset, cursor.readBytes, maxWait(cursor), FetchTransport.MESSAGE_BYTES_MAX));
+                id, where, cursor.offset, cursor.readBytes, maxWait(cursor), FetchTransport.MESSAGE_BYTES_MAX, rack));
         return flight;
     }
 

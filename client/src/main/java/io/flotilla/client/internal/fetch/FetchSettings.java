@@ -8,8 +8,15 @@ import io.flotilla.client.internal.routing.Backoff;
  * @param waitMsMax how long a broker may wait for the minimum fetch size
  * @param reset the policy for a missing or out-of-range position
  * @param requestTimeoutMs the timeout of one attempt; a fetch gets {@code waitMsMax} in addition
+ * @param rack lets leaders redirect fetches to a follower in this rack; empty if there is none
  */
-public record FetchSettings(Sizes sizes, int waitMsMax, ResetPolicy reset, long requestTimeoutMs, Pauses pauses) {
+public record FetchSettings(
+        Sizes sizes, int waitMsMax, ResetPolicy reset, long requestTimeoutMs, Pauses pauses, String rack) {
+    /** Fetches only from leaders. */
+    public FetchSettings(Sizes sizes, int waitMsMax, ResetPolicy reset, long requestTimeoutMs, Pauses pauses) {
+        this(sizes, waitMsMax, reset, requestTimeoutMs, pauses, "");
+    }
+
     /**
      * Fetch and buffer sizes, in bytes.
      *

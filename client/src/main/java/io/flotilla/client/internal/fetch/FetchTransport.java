@@ -26,10 +26,16 @@ public interface FetchTransport {
 
     /**
      * One fetch. {@code bytesMax} limits the response except for its first batch, which fails with MESSAGE_TOO_LARGE if
-     * it exceeds {@code messageBytesMax}.
+     * it exceeds {@code messageBytesMax}. With an empty {@code rack}, only the leader serves it.
      */
     record FetchCommand(
-            long correlationId, Location where, long offset, int bytesMax, MaxWait maxWait, int messageBytesMax) {}
+            long correlationId,
+            Location where,
+            long offset,
+            int bytesMax,
+            MaxWait maxWait,
+            int messageBytesMax,
+            String rack) {}
 
     /** The broker waits up to {@code waitMsMax} for {@code bytesMin} to be available. */
     record MaxWait(int bytesMin, int waitMsMax) {
@@ -44,15 +50,17 @@ public interface FetchTransport {
      * @param endOffset the last stable offset with read_committed, otherwise the high watermark
      * @param error set on failure
      * @param checked whether every batch has passed {@code BatchCheck.stored}
+     * @param preferredReadReplica the follower to fetch from instead, or -1
      */
     record FetchResult(
             long correlationId,
             ByteBuffer batches,
             long endOffset,
             @Nullable FlotillaError error,
-            boolean checked) {
+            boolean checked,
+            int preferredReadReplica) {
         public FetchResult(long correlationId, ByteBuffer batches, long endOffset, @Nullable FlotillaError error) {
-            this(correlationId, batches, endOffset, error, false);
+            this(correlationId, batches, endOffset, error, false, -1);
         }
     }
 

@@ -4,6 +4,7 @@ import io.flotilla.client.internal.fetch.FetchLinks.InFlightFetch;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
 import io.flotilla.client.internal.routing.Backoff;
+import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.client.internal.routing.Location;
 import io.flotilla.client.internal.routing.MetadataFollower;
@@ -20,8 +21,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The consumer's fetch state machine: prefetches each assigned partition from its leader, up to the buffer limit. Owned
- * by the client's loop, which calls {@link #advance}.
+ * The consumer's fetch state machine: prefetches each assigned partition from its leader or {@link ReadReplica}, up to
+ * the buffer limit. Owned by the client's loop, which calls {@link #advance}.
  */
 public final class Fetcher implements FetchLinks.Listener {
     private static final long SUSPECT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -222,7 +223,10 @@ public final class Fetcher implements FetchLinks.Listener {
         cursor.locatedIn = view;
         cursor.missingSinceNanos = NEVER;
         InFlightFetch flight = cursor.flight;
-        if (flight != null && where.leaderEpoch() > flight.where().leaderEpoch()) {
+        BrokerNode replica = cursor.readReplica.select(view, where);
+        if (flight != null
+                && (where.leaderEpoch() > flight.where().leaderEpoch()
+                        || (flight.isToFollower() && flight.brokerId() != replica.id()))) {
             cursor.flight = null;
             cursor.notBeforeNanos = Long.MIN_VALUE;
         }
@@ -245,7 +249,7 @@ public final class Fetcher implements FetchLinks.Listener {
             return NEVER;
         }
         return positions.isValid(cursor, where) && !cursor.paused && hasRoom(cursor)
-                ? fetch(cursor, where, now)
+                ? fetch(cursor, where, replica, now)
                 : NEVER;
     }
 
@@ -295,14 +299,14 @@ public final class Fetcher implements FetchLinks.Listener {
         return ownRoom && (committed == 0 || committed + readBytes(cursor) <= sizes.bufferMax());
     }
 
-    private long fetch(Cursor cursor, Location where, long now) {
+    private long fetch(Cursor cursor, Location where, BrokerNode replica, long now) {
         cursor.readBytes = readBytes(cursor);
-        cursor.flight = links.read(cursor, where, now);
+        cursor.flight = links.read(cursor, where, replica, now);
         if (cursor.flight != null) {
             committed += cursor.readBytes;
         } else {
             leaderMissing = true;
-            return links.pauseLeftNanos(where.leader(), now);
+            return links.pauseLeftNanos(replica, now);
         }
         return NEVER;
     }
@@ -340,6 +344,9 @@ public final class Fetcher implements FetchLinks.Listener {
         cursor.checkedEpoch = Math.max(cursor.checkedEpoch, flight.where().leaderEpoch());
         if (response.batches().hasRemaining()) {
             positions.accept(cursor, response);
+        } else if (response.preferredReadReplica() >= 0) {
+            cursor.readReplica.onRedirect(
+                    response.preferredReadReplica(), flight.where().leaderEpoch());
         }
     }
 
@@ -348,7 +355,9 @@ public final class Fetcher implements FetchLinks.Listener {
         cursor.failedAttempts++;
         cursor.leaderUnconfirmed |= MetadataFollower.isOutdatedBy(error.code());
         error.leader().ifPresent(hint -> metadata.hint(where.topic(), where.partition(), hint));
-        if (error.code() == ErrorCode.OFFSET_OUT_OF_RANGE) {
+        if (flight.isToFollower()) {
+            cursor.readReplica.onRejected(); // only the leader's error may move or fail the position
+        } else if (error.code() == ErrorCode.OFFSET_OUT_OF_RANGE) {
             positions.outOfRange(cursor, error);
         } else if (error.code() == ErrorCode.KAFKA_STORAGE_ERROR) {
             positions.unreadable(cursor, error);
@@ -370,6 +379,9 @@ public final class Fetcher implements FetchLinks.Listener {
         if (cursor != null) {
             cursor.flight = null;
             cursor.failedAttempts++;
+            if (flight.isToFollower()) {
+                cursor.readReplica.onUnreachable();
+            }
         }
     }
 

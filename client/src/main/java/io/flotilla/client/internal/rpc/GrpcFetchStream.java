@@ -49,7 +49,8 @@ final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Rece
                         ? fields.getLastStableOffset()
                         : fields.getHighWatermark(),
                 fields.hasError() ? Errors.ofMessage(fields.getError()) : null,
-                checkCrcs && BatchCheck.storedRegion(frame.batches()) == null);
+                checkCrcs && BatchCheck.storedRegion(frame.batches()) == null,
+                fields.hasPreferredReadReplica() ? fields.getPreferredReadReplica() : -1);
     }
 
     @Override

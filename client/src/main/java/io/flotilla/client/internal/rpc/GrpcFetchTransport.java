@@ -65,6 +65,7 @@ public final class GrpcFetchTransport implements FetchTransport {
                 .setMaxMessageBytes(command.messageBytesMax())
                 .setAcceptKafkaEncoding(true)
                 .setClientChecksCrcs(clientChecksCrcs)
+                .setRack(command.rack())
                 .setIsolationLevel(isolation)
                 .build();
     }

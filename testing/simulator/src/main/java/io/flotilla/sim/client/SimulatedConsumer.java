@@ -20,6 +20,7 @@ import io.flotilla.model.record.RecordReader;
 import io.flotilla.sim.check.PartitionHistory;
 import io.flotilla.sim.world.Delays;
 import io.flotilla.sim.world.OsProcess;
+import io.flotilla.sim.world.Racks;
 import io.flotilla.sim.world.World;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -72,7 +73,8 @@ public final class SimulatedConsumer {
                         100 + random.nextInt(400),
                         FetchSettings.ResetPolicy.NONE,
                         REQUEST_TIMEOUT_MS,
-                        new FetchSettings.Pauses(ClientWiring.RETRIES, ClientWiring.RECONNECTS)),
+                        new FetchSettings.Pauses(ClientWiring.RETRIES, ClientWiring.RECONNECTS),
+                        Racks.of(context.world(), 1 + host % 3)),
                 new Fetcher.Ports(client.metadata(), transport, buffer, lookup, random));
         context.names().forEach(name -> assign(name, random.nextInt(3_000) * World.MS));
         process.at(random.nextLong(QUERY_INTERVAL_MS_MAX) * World.MS, this::queryLatestOffset);

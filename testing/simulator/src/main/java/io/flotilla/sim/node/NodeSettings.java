@@ -57,7 +57,7 @@ public record NodeSettings(
     }
 
     /** The configuration of a node's broker. The node's disks and controller are set up separately. */
-    NodeConfig config(int id) {
+    NodeConfig config(int id, String rack) {
         String unlimited = String.valueOf(1L << 50); // the default depends on the heap size
         String controllers = voters.stream()
                 .map(voter -> Node.internalEndpoint(voter).toString())
@@ -66,6 +66,7 @@ public record NodeSettings(
                 Map.entry("node.id", String.valueOf(id)),
                 Map.entry("cluster.id", CLUSTER_ID),
                 Map.entry("process.roles", "broker"),
+                Map.entry("broker.rack", rack),
                 Map.entry(
                         "listeners",
                         "CLIENT://" + Node.clientEndpoint(id) + ",INTERNAL://" + Node.internalEndpoint(id)),

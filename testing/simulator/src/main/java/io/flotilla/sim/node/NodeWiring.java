@@ -38,6 +38,7 @@ import io.flotilla.server.security.NodeSecurity;
 import io.flotilla.sim.rpc.KafkaProduceService;
 import io.flotilla.sim.rpc.StreamMemory;
 import io.flotilla.sim.world.OsProcess;
+import io.flotilla.sim.world.Racks;
 import io.flotilla.sim.world.TaskThread;
 import io.flotilla.sim.world.World;
 import io.grpc.BindableService;
@@ -145,7 +146,7 @@ public final class NodeWiring {
         }
         LogManager logs = new LogManager(directories);
         logs.recover(directory -> Runnable::run).toCompletableFuture().join();
-        NodeConfig config = env.settings().config(node.id());
+        NodeConfig config = env.settings().config(node.id(), Racks.of(env.world(), node.id()));
         BrokerPorts ports = ports();
         BrokerContext context =
                 new BrokerContext(config, ports, NodeSecurity.withoutTls(config.security(), ports.clock()));

@@ -1,7 +1,6 @@
-package io.flotilla.broker.partition.leader;
+package io.flotilla.broker.partition.context;
 
 import io.flotilla.broker.log.segment.LogSlice;
-import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.DelayedFetch;
 import io.flotilla.broker.partition.request.FetchParams;
@@ -11,27 +10,27 @@ import java.util.List;
 import java.util.Set;
 
 /** Consumer fetches that wait for the high watermark to advance. One per leader epoch; loop thread only. */
-final class PendingFetches {
+public final class PendingFetches {
     private final PartitionContext context;
     /** In arrival order. A fetch is removed only after its response, so that a log failure can still fail it. */
     private final Set<DelayedFetch> delayed = new LinkedHashSet<>();
     /** The high watermark at the last completion attempt. */
     private long lastHighWatermark = -1;
 
-    PendingFetches(PartitionContext context) {
+    public PendingFetches(PartitionContext context) {
         this.context = context;
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return delayed.isEmpty();
     }
 
-    boolean isFull() {
+    public boolean isFull() {
         return delayed.size() >= context.settings().pendingFetchesMax();
     }
 
     /** Completes the fetch if possible, and delays it otherwise. Requires an offset at or below the log end. */
-    void completeOrDelay(DelayedFetch fetch, long highWatermark, int leaderEpoch) {
+    public void completeOrDelay(DelayedFetch fetch, long highWatermark, int leaderEpoch) {
         if (fetch.cancelled()) {
             return;
         }
@@ -43,7 +42,7 @@ final class PendingFetches {
     }
 
     /** Completes the fetches that the new high watermark satisfies. */
-    void onHighWatermark(long highWatermark, int leaderEpoch) {
+    public void onHighWatermark(long highWatermark, int leaderEpoch) {
         if (highWatermark == lastHighWatermark) {
             return;
         }
@@ -52,22 +51,22 @@ final class PendingFetches {
     }
 
     /** Completes expired fetches with the records available. */
-    void expire(long nowNanos, long highWatermark, int leaderEpoch) {
+    public void expire(long nowNanos, long highWatermark, int leaderEpoch) {
         delayed.removeIf(fetch -> fetch.cancelled()
                 || (nowNanos - fetch.params().deadlineNanos() >= 0
                         && tryComplete(fetch, highWatermark, leaderEpoch, true)));
     }
 
-    void cancel(DelayedFetch fetch) {
+    public void cancel(DelayedFetch fetch) {
         delayed.remove(fetch);
     }
 
-    void fail(FlotillaError error) {
+    public void fail(FlotillaError error) {
         failFrom(Long.MIN_VALUE, error);
     }
 
     /** Fails the fetches at or above the offset. */
-    void failFrom(long offset, FlotillaError error) {
+    public void failFrom(long offset, FlotillaError error) {
         List<DelayedFetch> failed = delayed.stream()
                 .filter(fetch -> fetch.params().offset() >= offset)
                 .toList();

@@ -1,0 +1,17 @@
+package io.flotilla.broker.api.data;
+
+import io.flotilla.broker.partition.request.FetchParams;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
+
+/** Chooses the replica that serves a consumer (KIP-392). Thread-safe. */
+public interface ReplicaSelector {
+    ReplicaSelector LEADER_ONLY = (image, partition, clientRack) -> FetchParams.LEADER;
+
+    /**
+     * Returns a value for {@link FetchParams#replica}.
+     *
+     * @param clientRack not empty
+     */
+    int select(MetadataImage image, PartitionId partition, String clientRack);
+}
