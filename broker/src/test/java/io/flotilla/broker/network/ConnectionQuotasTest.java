@@ -44,6 +44,22 @@ class ConnectionQuotasTest {
     }
 
     @Test
+    void listenersShareTheLimit() throws IOException {
+        ConnectionQuotas quotas = listen(1, 10);
+        Channel other = bind(quotas);
+        try (Socket first = connect()) {
+            assertThat(first.getInputStream().read()).isEqualTo(GREETING);
+            assertThat(other.config().isAutoRead()).isFalse();
+            listener = other;
+
+            try (Socket second = connect()) {
+                first.shutdownOutput();
+                assertThat(second.getInputStream().read()).isEqualTo(GREETING);
+            }
+        }
+    }
+
+    @Test
     void aConnectionOverTheLimitOfItsAddressIsClosed() throws IOException {
         ConnectionQuotas quotas = listen(10, 1);
         try (Socket first = connect();
@@ -56,7 +72,12 @@ class ConnectionQuotasTest {
 
     private ConnectionQuotas listen(int max, int maxPerIp) {
         ConnectionQuotas quotas = new ConnectionQuotas(max, maxPerIp, new SystemClock());
-        listener = new ServerBootstrap()
+        listener = bind(quotas);
+        return quotas;
+    }
+
+    private Channel bind(ConnectionQuotas quotas) {
+        return new ServerBootstrap()
                 .group(loop)
                 .channel(NioServerSocketChannel.class)
                 .handler(quotas)
@@ -69,7 +90,6 @@ class ConnectionQuotasTest {
                 .bind(InetAddress.getLoopbackAddress(), 0)
                 .syncUninterruptibly()
                 .channel();
-        return quotas;
     }
 
     private Socket connect() throws IOException {

@@ -81,7 +81,8 @@ public final class FetchApi {
                             topic,
                             ResultCallback.of(
                                     partition -> callback.onSubmitted(partition.fetch(
-                                            selectReplica(partition, params, request.getRack(), nowNanos), reply)),
+                                            selectReplica(partition, params, request.getRack(), caller, nowNanos),
+                                            reply)),
                                     callback::onFailure)));
         } catch (FlotillaException e) {
             callback.onFailure(e.error());
@@ -99,7 +100,11 @@ public final class FetchApi {
         ResultCallback<Partition> found = ResultCallback.of(
                 partition -> {
                     watch.start(partition.publisher());
-                    poll(partition, selectReplica(partition, params, poll.rack(), nowNanos), poll.onLoop(), callback);
+                    poll(
+                            partition,
+                            selectReplica(partition, params, poll.rack(), caller, nowNanos),
+                            poll.onLoop(),
+                            callback);
                 },
                 callback::onFailure);
         try {
@@ -113,11 +118,12 @@ public final class FetchApi {
         }
     }
 
-    private FetchParams selectReplica(Partition partition, FetchParams params, String rack, long nowNanos) {
+    private FetchParams selectReplica(
+            Partition partition, FetchParams params, String rack, CallContext caller, long nowNanos) {
         if (rack.isEmpty()) {
             return params;
         }
-        int replica = path.replicas().select(path.partitions().image(), partition.id(), rack);
+        int replica = path.replicas().select(path.partitions().image(), partition.id(), rack, caller.clientListener());
         long waitNanos = params.deadlineNanos() - nowNanos;
         return params.withReplica(
                 replica,

@@ -2,6 +2,7 @@ package io.flotilla.broker.api.data;
 
 import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.partition.request.FetchParams;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
@@ -18,7 +19,7 @@ import java.util.List;
  */
 public record RackAwareReplicaSelector(boolean redirects, IsolationDetector isolation) implements ReplicaSelector {
     @Override
-    public int select(MetadataImage image, PartitionId partition, String clientRack) {
+    public int select(MetadataImage image, PartitionId partition, String clientRack, ClientListener listener) {
         PartitionState state = image.topics().partition(partition).orElse(null);
         if (state == null || isolation.isControllerSilent()) {
             return FetchParams.LEADER;
@@ -35,6 +36,10 @@ public record RackAwareReplicaSelector(boolean redirects, IsolationDetector isol
         }
         List<Integer> candidates = state.isr().stream()
                 .filter(id -> isInRack(image, id, clientRack) && isolation.hearsFollower(id))
+                .filter(id -> image.brokers()
+                        .broker(id)
+                        .flatMap(broker -> broker.clientEndpoint(listener))
+                        .isPresent())
                 .toList();
         return candidates.isEmpty() ? FetchParams.LEADER : candidates.get(partition.partition() % candidates.size());
     }

@@ -9,6 +9,7 @@ import io.flotilla.broker.coordinator.runtime.ManualClock;
 import io.flotilla.broker.isr.LastContactTimes;
 import io.flotilla.broker.metadata.Cluster;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
+import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -28,12 +29,19 @@ class RackAwareReplicaSelectorTest implements LastContactTimes {
     private PartitionState partition = Cluster.led(1, 0, 0);
     private boolean redirects = true;
     private boolean streamsOpen = true;
+    private ClientListener listener = ClientListener.DEFAULT;
 
     @Test
     void leaderRedirectsOnlyToTheConsumersRack() {
         assertThat(select(1, "rack-3")).isEqualTo(3);
         assertThat(select(1, "rack-1")).isEqualTo(LEADER);
         assertThat(select(1, "elsewhere")).isEqualTo(LEADER);
+    }
+
+    @Test
+    void leaderDoesNotRedirectToAFollowerThatLacksTheConsumersListener() {
+        listener = new ClientListener("OUTSIDE", false, false);
+        assertThat(select(1, "rack-3")).isEqualTo(LEADER);
     }
 
     @Test
@@ -78,7 +86,7 @@ class RackAwareReplicaSelectorTest implements LastContactTimes {
         MetadataImage image =
                 Cluster.change(brokers, Cluster.orders(partition)).after().withFeatureLevel(level);
         var isolation = new IsolationDetector(broker, SESSION_NANOS, this, clock);
-        return new RackAwareReplicaSelector(redirects, isolation).select(image, Cluster.ORDERS_0, clientRack);
+        return new RackAwareReplicaSelector(redirects, isolation).select(image, Cluster.ORDERS_0, clientRack, listener);
     }
 
     private static BrokerSet inRack(int id) {
@@ -87,7 +95,11 @@ class RackAwareReplicaSelectorTest implements LastContactTimes {
                 Cluster.run(id),
                 id,
                 Optional.of("rack-" + id),
-                Map.of(BrokerRegistration.INTERNAL_LISTENER, Cluster.node(id)),
+                Map.of(
+                        BrokerRegistration.INTERNAL_LISTENER,
+                        Cluster.node(id),
+                        BrokerRegistration.CLIENT_LISTENER,
+                        Cluster.node(id)),
                 FeatureRange.CURRENT,
                 List.of(),
                 List.of(),
