@@ -124,7 +124,7 @@ final class BrokerRole implements AutoCloseable {
                 GroupEngine.settings(config.groups()),
                 faultHandler::stop,
                 base.config.controller()
-                        ? reason -> LOG.warn("This node stays up as a controller: {}", reason)
+                        ? reason -> LOG.warn("Set process.roles=controller and restart this node: {}", reason)
                         : faultHandler::removed);
         this.network =
                 new ClientNetwork(config.network(), base.budget, base.ports.readers(), base.clock, base.security);

@@ -64,9 +64,12 @@ final class BrokerOperations {
         var cordoned = new ClusterAssignments(admin); // includes the topics that were created meanwhile
         plan = cordoned.drain(broker);
         if (plan.isEmpty()) {
+            removeThrottles();
             return say("broker " + broker + " has no replicas");
         }
-        return run(cordoned, plan, Integer.MAX_VALUE);
+        int status = run(cordoned, plan, Integer.MAX_VALUE);
+        removeThrottles();
+        return throttle == null ? status : Math.max(status, new ReassignmentRun(admin, plan, out).verify(true));
     }
 
     int decommission(int broker) throws IOException, CommandFailure {
@@ -118,7 +121,15 @@ final class BrokerOperations {
         }
         summarize(cluster, plan);
         int status = plan.isEmpty() ? 0 : run(cluster, plan, movesMax);
+        removeThrottles();
         return status != 0 ? status : restorePreferredLeaders();
+    }
+
+    /** Covers every broker with replicas, because an interrupted run may have throttled others than this one. */
+    private void removeThrottles() {
+        if (throttle != null) {
+            new ReassignmentRun(admin, new ClusterAssignments(admin).assigned(), out).removeThrottles();
+        }
     }
 
     private int summarize(ClusterAssignments cluster, Map<TopicPartition, List<Integer>> plan) throws IOException {

@@ -6,12 +6,14 @@ import io.flotilla.client.ClusterDescription.BrokerDescription;
 import io.flotilla.client.PartitionReassignment;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
 
 /** The brokers and assignments of a cluster at one moment, and the plans that follow from them. */
 final class ClusterAssignments {
@@ -79,17 +81,34 @@ final class ClusterAssignments {
         }
         Set<TopicPartition> pinned = new TreeSet<>(offline);
         moves.forEach(move -> pinned.add(move.partition()));
+        Set<Integer> down = new TreeSet<>(registered);
+        down.removeAll(serving());
+        assigned.forEach((partition, replicas) -> {
+            if (!Collections.disjoint(replicas, down)) {
+                pinned.add(partition);
+            }
+        });
         Map<TopicPartition, List<Integer>> plan =
                 planner(id -> true).rebalance(ReplicaPlan.brokersOutside(registered, assigned), assigned, pinned);
         plan.keySet().removeAll(offline);
         return plan;
     }
 
-    /** The targets of the ongoing reassignments. */
+    /** The targets of the ongoing reassignments that can complete, because all their brokers are in service. */
     Map<TopicPartition, List<Integer>> ongoing() {
         Map<TopicPartition, List<Integer>> targets = new TreeMap<>();
-        moves.forEach(move -> targets.put(move.partition(), move.target()));
+        Set<Integer> serving = serving();
+        moves.stream()
+                .filter(move -> serving.containsAll(move.target()))
+                .forEach(move -> targets.put(move.partition(), move.target()));
         return targets;
+    }
+
+    private Set<Integer> serving() {
+        return brokers.stream()
+                .filter(broker -> !broker.fenced() && !broker.shuttingDown())
+                .map(BrokerDescription::id)
+                .collect(Collectors.toSet());
     }
 
     private ReplicaPlan planner(IntPredicate included) {

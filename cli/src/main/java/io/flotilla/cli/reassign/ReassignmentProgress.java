@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** A snapshot of a reassignment plan's progress. */
 final class ReassignmentProgress {
@@ -27,6 +28,13 @@ final class ReassignmentProgress {
         this.targets = targets;
         this.present = present;
         moves.forEach(move -> this.moves.put(move.partition(), move));
+    }
+
+    /** The partition's replicas once its reassignment, if any, has completed; null if it does not exist. */
+    @Nullable
+    List<Integer> assignment(TopicPartition partition) {
+        PartitionReassignment move = moves.get(partition);
+        return move == null ? present.get(partition) : move.target();
     }
 
     /** The number of partitions that match their target. */

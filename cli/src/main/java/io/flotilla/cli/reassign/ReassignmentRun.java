@@ -16,6 +16,7 @@ import java.io.PrintWriter;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -48,19 +49,20 @@ final class ReassignmentRun {
     }
 
     /**
-     * Starts reassignments as earlier ones complete, waits for all, and removes the throttle. Returns 1 if any is
-     * rejected, changed or cancelled.
+     * Starts reassignments as earlier ones complete, and waits for all. One whose partition has been reassigned
+     * meanwhile is skipped. Returns 1 if any is rejected, changed or cancelled.
      *
      * @param unstarted the part of the plan that is not in progress yet
      */
     int runToCompletion(Map<TopicPartition, List<Integer>> unstarted, @Nullable Long throttle, int movesMax)
             throws JsonProcessingException {
         prepare(throttle, "the throttle is removed once all have moved");
-        int status = await(new TreeMap<>(unstarted), movesMax);
-        if (throttle != null) {
-            removeThrottles(progress());
-        }
-        return status;
+        return await(new TreeMap<>(unstarted), movesMax);
+    }
+
+    /** Removes the throttles of the plan's brokers, except where a replica is still catching up. */
+    void removeThrottles() {
+        removeThrottles(progress());
     }
 
     private void prepare(@Nullable Long throttle, String removal) throws JsonProcessingException {
@@ -103,12 +105,15 @@ final class ReassignmentRun {
     }
 
     private int await(NavigableMap<TopicPartition, List<Integer>> unstarted, int movesMax) {
-        ReassignmentProgress now = progress();
+        ReassignmentProgress first = progress();
+        ReassignmentProgress now = first;
         while (now.moving() > 0 || !unstarted.isEmpty()) {
             Map<TopicPartition, List<Integer>> batch = new TreeMap<>();
             for (int moving = now.moving(); moving < movesMax && !unstarted.isEmpty(); moving++) {
                 Map.Entry<TopicPartition, List<Integer>> next = unstarted.pollFirstEntry();
-                batch.put(next.getKey(), next.getValue());
+                if (Objects.equals(first.assignment(next.getKey()), now.assignment(next.getKey()))) {
+                    batch.put(next.getKey(), next.getValue());
+                }
             }
             if (alter(batch) > 0) {
                 unstarted.clear();

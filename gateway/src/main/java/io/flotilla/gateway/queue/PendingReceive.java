@@ -253,8 +253,9 @@ final class PendingReceive {
                 .setMaxBytes(context.budget().responseAllowance())
                 .setLockMs(request.getLockMs())
                 .setWaitMs(waitMs);
-        SharePartitionId waker = wokenBy.remove(target.broker());
+        SharePartitionId waker = wokenBy.get(target.broker());
         if (waker != null && target.partitions().contains(waker)) {
+            wokenBy.remove(target.broker());
             acquire.setWokenBy(waker);
         }
         return router.peers()

@@ -188,7 +188,10 @@ record ReplicasHandler(KafkaContext context, KafkaRequest request, CallContext c
             return Optional.of(FlotillaError.notApplied(
                     ErrorCode.INVALID_REPLICA_ASSIGNMENT, "a partition needs at least one replica"));
         }
-        if (target.stream().anyMatch(id -> image.brokers().broker(id).isEmpty())) {
+        List<Integer> present = fixed.map(PartitionState::replicaIds).orElse(List.of());
+        if (target.stream()
+                .anyMatch(id ->
+                        !present.contains(id) && image.brokers().broker(id).isEmpty())) {
             return Optional.empty(); // the controller's error takes precedence
         }
         return fixed.map(state -> state.replicas().size() - state.removing().size())

@@ -9,6 +9,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AdministerRequest;
 import io.flotilla.proto.internal.v1.AdministerResponse;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AllocateProducerIdsRequest;
 import io.flotilla.proto.internal.v1.AllocateProducerIdsResponse;
 import io.flotilla.proto.internal.v1.AlterPartitionRequest;
@@ -194,8 +195,10 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
 
     @Override
     public void administer(AdministerRequest request, StreamObserver<AdministerResponse> observer) {
+        AdministrativeOperation.Builder operation = request.getOperation().toBuilder();
+        operation.setSkipRetiredBrokers(operation.hasUpdateFeatures() && quorum.noVoterIsFenced());
         submit(
-                Command.newBuilder().setContext(request.getContext()).setAdminister(request.getOperation()),
+                Command.newBuilder().setContext(request.getContext()).setAdminister(operation),
                 observer,
                 result -> AdministerResponse.newBuilder()
                         .setResult(result.getAdminister())

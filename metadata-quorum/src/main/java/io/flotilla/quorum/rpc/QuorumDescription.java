@@ -1,5 +1,6 @@
 package io.flotilla.quorum.rpc;
 
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.quorum.feed.CommittedMetadata;
@@ -20,6 +21,14 @@ public final class QuorumDescription {
         this.metadata = metadata;
         this.status = status;
         this.hints = hints;
+    }
+
+    /** A fenced broker that is a voter may still be running, and must understand the next feature level. */
+    boolean noVoterIsFenced() {
+        return status.get().voters().stream()
+                .flatMap(member ->
+                        metadata.image().brokers().broker(member.voter().id()).stream())
+                .noneMatch(BrokerRegistration::fenced);
     }
 
     /** Throws a FlotillaException with NOT_CONTROLLER unless this node is the leader. */

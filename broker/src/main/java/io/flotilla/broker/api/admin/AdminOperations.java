@@ -166,8 +166,7 @@ final class AdminOperations {
     }
 
     CompletionStage<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {
-        var operation =
-                AdministrativeOperation.newBuilder().setUpdateFeatures(request).setSkipRetiredBrokers(true);
+        var operation = AdministrativeOperation.newBuilder().setUpdateFeatures(request);
         return administer(operation, request.getRequestId(), caller, AdministrativeResult::getUpdateFeatures);
     }
 

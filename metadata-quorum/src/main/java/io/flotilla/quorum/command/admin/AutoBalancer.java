@@ -59,7 +59,7 @@ public final class AutoBalancer {
      * What a plan is for. A change discards the plan.
      *
      * @param absent the brokers that have been down too long, or have been unregistered
-     * @param rebalance false if only their replicas move
+     * @param rebalance false if only the replicas of absent and draining brokers move
      * @param marks the revisions of the requests that the plan serves
      */
     private record Goal(
@@ -121,7 +121,15 @@ public final class AutoBalancer {
 
     /** A move that waits for a broker that is down does not count against auto.balance.max.moves. */
     private static boolean isProgressing(MetadataImage image, ReplicaMove move) {
+        int minIsr = image.topics()
+                .withId(Ids.topic(move.getTopicId()))
+                .map(topic -> topic.settings().minInsyncReplicas(move.getTargetCount()))
+                .orElse(0);
         return MoveReplicas.partition(image, move)
+                .filter(state -> move.getTargetList().stream()
+                                .filter(image.brokers()::eligible)
+                                .count()
+                        >= minIsr)
                 .filter(state -> state.hasLeader() && state.plan().target().equals(move.getTargetList()))
                 .filter(state -> move.getTargetList().stream()
                         .filter(state.plan().adding()::contains)
@@ -141,7 +149,7 @@ public final class AutoBalancer {
         joined.keySet().removeIf(id -> !enabled || !targets.contains(id));
         Optional<Long> requested = BrokerMark.REQUESTED.of(image, BrokerConfigsImage.ALL);
         Set<Integer> draining = new TreeSet<>(BrokerMark.DRAINING.all(image).keySet());
-        draining.removeIf(id -> !image.brokerConfigs().cordons(id));
+
         if (enabled) {
             downSinceNanos.forEach((id, sinceNanos) -> {
                 if (nowNanos - sinceNanos >= timeoutMs * 1_000_000) {
@@ -150,7 +158,8 @@ public final class AutoBalancer {
             });
         }
         String reason = absent.isEmpty()
-                ? "it replaces the replicas of unregistered brokers"
+                ? "it replaces the replicas of "
+                        + (draining.isEmpty() ? "unregistered brokers" : "the drained brokers " + draining)
                 : "brokers " + absent + " were down for longer than auto.balance.broker.timeout.ms=" + timeoutMs;
         if (enabled || requested.isPresent()) {
             absent.addAll(BrokerMark.UNREGISTERED.all(image).keySet());
@@ -170,7 +179,9 @@ public final class AutoBalancer {
                             : "a rebalance was requested"
                                     + (draining.isEmpty() ? "" : " to drain brokers " + draining));
         }
-        return absent.isEmpty() ? null : new Goal(targets, absent, Set.of(), false, List.of(), reason);
+        return absent.isEmpty() && draining.isEmpty()
+                ? null
+                : new Goal(targets, absent, draining, false, List.of(), reason);
     }
 
     private void plan(MetadataImage image, Goal wanted) {
@@ -193,7 +204,11 @@ public final class AutoBalancer {
                         topic.name(),
                         number++,
                         state.targetReplicas(),
-                        state.plan().reassigns() || !state.hasLeader()));
+                        state.plan().reassigns()
+                                || !state.hasLeader()
+                                || !state.replicaIds().stream()
+                                        .allMatch(id -> leaving.contains(id)
+                                                || image.brokers().eligible(id))));
             }
         }
         var planner = new BalancePlanner(racks, wanted.targets(), leaving, assignments);
@@ -219,7 +234,7 @@ public final class AutoBalancer {
         passes = pending.isEmpty() && started.isEmpty() ? PASSES_MAX : passes;
     }
 
-    private static boolean hasReplicas(MetadataImage image, Set<Integer> brokers) {
+    static boolean hasReplicas(MetadataImage image, Set<Integer> brokers) {
         return image.topics().byName().values().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .anyMatch(state -> !Collections.disjoint(brokers, state.targetReplicas()));

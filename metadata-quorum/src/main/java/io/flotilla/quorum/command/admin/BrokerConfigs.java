@@ -13,6 +13,7 @@ import io.flotilla.model.image.TopicsImage;
 import io.flotilla.proto.internal.v1.SetStaticConfigsCommand;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.proto.v1.ConfigChange;
+import io.flotilla.quorum.command.decision.BrokerMark;
 import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.command.decision.Draft;
 import java.util.List;
@@ -54,6 +55,7 @@ public final class BrokerConfigs {
         }
         adjustTopics(draft, before);
         if (wasCordoned && !draft.image().brokerConfigs().cordons(id)) {
+            BrokerMark.DRAINING.clear(draft, id);
             AddReplicasOnUncordon.apply(draft);
         }
         return Optional.empty();

@@ -13,6 +13,7 @@ import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.command.decision.Draft;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Starts the reassignments that an {@link AutoBalancer} has planned. The plan is older than the image, so each move is
@@ -49,13 +50,20 @@ public final class MoveReplicas {
         }
         for (BrokerMark mark : List.of(BrokerMark.JOINED, BrokerMark.DRAINING, BrokerMark.REQUESTED)) {
             mark.all(image).forEach((id, revision) -> {
-                if (revision <= command.getCompletedRevision()
-                        && (mark != BrokerMark.JOINED || image.brokers().eligible(id))) {
+                if (revision <= command.getCompletedRevision() && isServed(image, mark, id)) {
                     mark.clear(draft, id);
                 }
             });
         }
         return draft.accept();
+    }
+
+    private static boolean isServed(MetadataImage image, BrokerMark mark, int broker) {
+        return switch (mark) {
+            case JOINED -> image.brokers().eligible(broker);
+            case DRAINING -> !AutoBalancer.hasReplicas(image, Set.of(broker));
+            default -> true;
+        };
     }
 
     /** The partition, if it has a leader and the planned assignment, and its new brokers can get replicas. */

@@ -45,8 +45,10 @@ final class UnregisterBroker {
     }
 
     private static boolean isLastReplica(PartitionState state, int id) {
-        boolean needed = state.isr().contains(id)
-                || state.elr().contains(id)
+        if (state.isr().contains(id)) {
+            return state.isr().size() == 1; // a member of the ELR is down, and may not return with its log
+        }
+        boolean needed = state.elr().contains(id)
                 || state.lastKnownLeader() == id
                 || state.replicaIds().equals(List.of(id));
         return needed

@@ -5,6 +5,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.FeatureRange;
@@ -57,7 +59,9 @@ public final class RegisterBroker {
                 request, incarnation, previousIncarnations, draft.nextRevision(), kept == KeptDirectories.SOME);
         if (previous.isEmpty() && image.featureLevel() >= FeatureRange.BROKER_REMOVAL) {
             BrokerMark.UNREGISTERED.clear(draft, request.getBrokerId());
-            if (image.topics().partitionCount() > 0) {
+            if (image.topics().partitionCount() > 0
+                    && Boolean.parseBoolean(
+                            image.brokerConfigs().value(BrokerConfigsImage.ALL, BrokerConfigKey.AUTO_BALANCE_ENABLE))) {
                 BrokerMark.JOINED.set(draft, request.getBrokerId(), draft.nextRevision());
             }
         }

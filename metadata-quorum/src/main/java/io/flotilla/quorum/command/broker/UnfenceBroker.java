@@ -28,6 +28,12 @@ public final class UnfenceBroker {
             return Decision.reject(
                     ErrorCode.INVALID_REQUEST, "broker " + id + " is shutting down and must register again to serve");
         }
+        if (!broker.features().contains(image.featureLevel())) { // the upgrade skipped it as retired
+            return Decision.reject(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "broker " + id + " does not support feature level " + image.featureLevel()
+                            + "; upgrade or decommission it");
+        }
         if (!broker.fenced()) {
             return Decision.nothing();
         }

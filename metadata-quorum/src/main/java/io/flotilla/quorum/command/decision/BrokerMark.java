@@ -12,9 +12,9 @@ import java.util.TreeMap;
  * layer {@link BrokerConfigsImage#MARKS}. Feature level 13.
  */
 public enum BrokerMark {
-    /** The broker has joined, or has lost replicas while it was down, at this revision. It awaits its share. */
+    /** With auto.balance.enable, the broker joined, or lost replicas while it was down, at this revision. */
     JOINED("joined."),
-    /** A rebalance that drains the broker was requested at this revision. Uncordoning the broker voids the mark. */
+    /** A rebalance that drains the broker was requested at this revision. The mark stays while it has replicas. */
     DRAINING("draining."),
     /** A rebalance was requested at this revision. Set only on {@link BrokerConfigsImage#ALL}. */
     REQUESTED("requested."),

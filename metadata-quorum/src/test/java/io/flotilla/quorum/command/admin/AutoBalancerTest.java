@@ -142,6 +142,36 @@ class AutoBalancerTest {
     }
 
     @Test
+    void aRequestedDrainContinuesOnceItsLastPartitionHasALeader() {
+        join(4);
+        TopicId single = cluster.topic("single", Map.of(), 1);
+        cluster.fence(1);
+        Operations.run(cluster, Operations.rebalance(1));
+        run(30);
+
+        join(1);
+        run(2);
+
+        assertThat(cluster.partition(single).targetReplicas()).doesNotContain(1);
+    }
+
+    @Test
+    void movesThatCannotCompleteDoNotBlockOthers() {
+        enable();
+        join(4);
+        join(5);
+        run(30);
+        IntStream.range(0, 4).forEach(n -> cluster.topic("z" + n, Map.of("min.insync.replicas", "3"), 1, 2, 3));
+        cluster.fence(1);
+        run(8);
+        cluster.fence(2); // within its timeout, so the last partitions cannot reach their minimum without broker 1
+
+        run(10);
+
+        assertThat(replicas()).doesNotContainKey(1);
+    }
+
+    @Test
     void aRequestIsRefusedForTooFewAnUnknownOrAStoppedBroker() {
         cluster.refused(ErrorCode.INVALID_REPLICATION_FACTOR, Operations.command(Operations.rebalance(1)));
         cluster.refused(ErrorCode.BROKER_ID_NOT_REGISTERED, Operations.command(Operations.rebalance(9)));

@@ -6,6 +6,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import java.util.Map;
@@ -60,6 +61,15 @@ class UnregisterBrokerTest {
     }
 
     @Test
+    void theLastReplicaInSyncIsRefusedAlthoughAnotherIsEligible() {
+        cluster.fence(3);
+        cluster.fence(2);
+        assertThat(cluster.partition(topic).elr()).containsExactly(2);
+
+        cluster.refused(ErrorCode.POLICY_VIOLATION, Operations.command(Operations.unregister(1)));
+    }
+
+    @Test
     void aRequestWithoutAnIdDoesNotMeanBrokerZero() {
         var request = Operations.unregister(0);
         request.getUnregisterBrokerBuilder().clearBrokerId();
@@ -91,5 +101,8 @@ class UnregisterBrokerTest {
 
         Operations.run(old, Operations.upgrade().setSkipRetiredBrokers(true));
         assertThat(old.image().featureLevel()).isEqualTo(FeatureRange.CURRENT.max());
+        Command.Builder unfence = Command.newBuilder();
+        unfence.getUnfenceBrokerBuilder().setBrokerId(3).setBrokerEpoch(old.epoch(3));
+        old.refused(ErrorCode.UNSUPPORTED_VERSION, unfence);
     }
 }

@@ -36,6 +36,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -193,6 +194,19 @@ class QueueTest {
             threads.shutdownNow();
         }
         assertThat(idle).isEmpty();
+    }
+
+    @Test
+    void aWaitingRequestGetsTheRecordOfItsSecondTopic() {
+        QueueClient high = queue("first-of-two", 3);
+        QueueClient low = queue("second-of-two", 3);
+        for (int job = 0; job < 5; job++) {
+            var received = CompletableFuture.supplyAsync(
+                    () -> high.receive(high.request().addTopics("second-of-two").setWaitMs(WAIT_MS)));
+            high.receive(high.request().setWaitMs(100)); // meanwhile, the other request starts to wait
+            low.publish("job");
+            assertThat(describe(received.join())).containsExactly("job#1");
+        }
     }
 
     @Test
