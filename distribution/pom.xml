@@ -83,8 +83,8 @@
                   <mapper><type>perm</type><prefix>/usr/lib/flotilla/bin</prefix><filemode>755</filemode></mapper>
                 </data>
                 <data>
-                  <type>file</type><src>src/config/flotilla.properties</src>
-                  <dst>/etc/flotilla/server.properties</dst><conffile>true</conffile>
+                  <type>file</type><src>src/config/server.properties</src><conffile>true</conffile>
+                  <mapper><type>perm</type><prefix>/etc/flotilla</prefix></mapper>
                 </data>
                 <data>
                   <type>file</type><src>src/deb/default</src><dst>/etc/default/flotilla</dst><conffile>true</conffile>

@@ -50,7 +50,7 @@ check_tar() {
   # Owned by root, so the package is read-only.
   tar -xzf "$dist"/*.tar.gz -C "$home" --no-same-owner
   unprivileged bin/flotilla config check config/server.properties
-  unprivileged bin/flotilla config check config/flotilla.properties
+  unprivileged bin/flotilla config check config/kraft/server.properties
   unprivileged bin/start-cluster.sh --base-port 24092 --timeout 180
   cat "$home"/flotilla-*/docs/*/*.md >"$file"
   unprivileged bin/kafka-topics.sh "${at[@]}" --create --topic carried --partitions 1 --replication-factor 3

@@ -32,7 +32,7 @@ class KafkaCommandsTest {
         int port = FreePorts.takeConsecutive(3);
         String server = " --bootstrap-server 127.0.0.1:" + port;
         run(("sed -i 's/:9092/:%d/; s/:9093/:%d/; s/:9095/:%d/; s/node.id=1/node.id=%1$d/; s,/tmp/,./,'"
-                        + " config/server.properties")
+                        + " config/kraft/server.properties")
                 .formatted(port, port + 1, port + 2));
         String id = run("bin/kafka-storage.sh random-uuid").strip();
         run("bin/kafka-storage.sh format --standalone -t " + id + " -c config/server.properties");
@@ -57,7 +57,7 @@ class KafkaCommandsTest {
                     .contains("has stopped")
                     .hasLineCount(1);
         } finally {
-            run("bin/flotilla server stop config/server.properties || true");
+            run("bin/flotilla server stop config/kraft/server.properties || true");
         }
     }
 
