@@ -8,7 +8,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -48,7 +47,7 @@ public record BrokerRegistration(
     /** Name of the listener for brokers and controllers. */
     public static final String INTERNAL_LISTENER = "INTERNAL";
 
-    private static final Set<String> BUILT_IN_LISTENERS = Set.of(CLIENT_LISTENER, INTERNAL_LISTENER, RAFT_LISTENER);
+    private static final List<String> BUILT_IN_LISTENERS = List.of(CLIENT_LISTENER, INTERNAL_LISTENER, RAFT_LISTENER);
 
     /** Enough to reject delayed registrations, since no request stays in flight across this many restarts. */
     public static final int PREVIOUS_INCARNATIONS_MAX = 16;

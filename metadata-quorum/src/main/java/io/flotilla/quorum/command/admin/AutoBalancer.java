@@ -59,16 +59,16 @@ public final class AutoBalancer {
      * What a plan is for. A change discards the plan.
      *
      * @param absent the brokers that have been down too long, or have been unregistered
-     * @param rebalance false if only the replicas of absent and draining brokers move
-     * @param marks the revisions of the requests that the plan serves
+     * @param marks the revisions of the joins and requests that the plan serves
      */
     private record Goal(
-            Set<Integer> targets,
-            Set<Integer> absent,
-            Set<Integer> draining,
-            boolean rebalance,
-            List<Long> marks,
-            String reason) {}
+            Set<Integer> targets, Set<Integer> absent, Set<Integer> draining, List<Long> marks, String reason) {
+
+        /** False if only the replicas of absent and draining brokers move. */
+        boolean rebalance() {
+            return !marks.isEmpty();
+        }
+    }
 
     /** Call it about once a second, but not while its previous command is in flight. */
     public Optional<Command.Builder> next(MetadataImage image, long nowNanos) {
@@ -149,39 +149,41 @@ public final class AutoBalancer {
         joined.keySet().removeIf(id -> !enabled || !targets.contains(id));
         Optional<Long> requested = BrokerMark.REQUESTED.of(image, BrokerConfigsImage.ALL);
         Set<Integer> draining = new TreeSet<>(BrokerMark.DRAINING.all(image).keySet());
-
-        if (enabled) {
-            downSinceNanos.forEach((id, sinceNanos) -> {
-                if (nowNanos - sinceNanos >= timeoutMs * 1_000_000) {
-                    absent.add(id);
-                }
-            });
+        downSinceNanos.forEach((id, sinceNanos) -> {
+            if (enabled && nowNanos - sinceNanos >= timeoutMs * 1_000_000) {
+                absent.add(id);
+            }
+        });
+        List<String> reasons = new ArrayList<>();
+        if (!absent.isEmpty()) {
+            reasons.add("brokers " + absent + " were down for longer than auto.balance.broker.timeout.ms=" + timeoutMs);
         }
-        String reason = absent.isEmpty()
-                ? "it replaces the replicas of "
-                        + (draining.isEmpty() ? "unregistered brokers" : "the drained brokers " + draining)
-                : "brokers " + absent + " were down for longer than auto.balance.broker.timeout.ms=" + timeoutMs;
+        if (!draining.isEmpty()) {
+            reasons.add("brokers " + draining + " are being drained");
+        }
         if (enabled || requested.isPresent()) {
             absent.addAll(BrokerMark.UNREGISTERED.all(image).keySet());
         }
         // A plan without a broker that is only restarting would move too much to the others.
         boolean settled = down.stream()
                 .allMatch(id -> absent.contains(id) || image.brokerConfigs().cordons(id));
-        if (settled && (requested.isPresent() || !joined.isEmpty())) {
-            return new Goal(
-                    targets,
-                    absent,
-                    draining,
-                    true,
-                    Stream.concat(requested.stream(), joined.values().stream()).toList(),
-                    requested.isEmpty()
-                            ? "brokers " + joined.keySet() + " joined, and auto.balance.enable is true"
-                            : "a rebalance was requested"
-                                    + (draining.isEmpty() ? "" : " to drain brokers " + draining));
+        List<Long> marks = settled
+                ? Stream.concat(requested.stream(), joined.values().stream()).toList()
+                : List.of();
+        if (!marks.isEmpty()) {
+            reasons.add(
+                    requested.isPresent()
+                            ? "a rebalance was requested"
+                            : "brokers " + joined.keySet() + " joined, and auto.balance.enable is true");
+        } else if (absent.isEmpty() && draining.isEmpty()) {
+            return null;
         }
-        return absent.isEmpty() && draining.isEmpty()
-                ? null
-                : new Goal(targets, absent, draining, false, List.of(), reason);
+        return new Goal(
+                targets,
+                absent,
+                draining,
+                marks,
+                reasons.isEmpty() ? "one of its brokers was unregistered" : String.join("; ", reasons));
     }
 
     private void plan(MetadataImage image, Goal wanted) {
