@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts a Flotilla cluster: three combined nodes (broker and controller) on this host by default, or on several hosts over
 # ssh. A new cluster is verified by producing a record to a temporary topic. Rerunning it starts the nodes that are down, each
-# from its own server.properties. With a higher count or further hosts it also adds nodes; the others keep running.
+# from its own server.properties. With a higher count it also adds nodes; the others keep running.
 # Reported times are measured from the start of this script.
 #
 # Usage: start-cluster.sh [--nodes N | --controllers N --brokers N] [--base-port PORT] [--timeout SECONDS] [--dry-run]
@@ -152,11 +152,21 @@ check() {
 
 # require_unused_ids: exits if an added node would take the id of a broker on a host that is not listed.
 require_unused_ids() {
-  local id endpoint running=''
+  local id other endpoint running=''
   for id in $(found_ids); do
     if [ "${node_state[$id]}" = running ] && [ "${node_client[$id]}" != - ]; then running+=${running:+,}${node_client[$id]}; fi
   done
-  [ -n "$running" ] || return 0
+  if [ -z "$running" ]; then
+    # No broker can be asked. A second broker on a host is the sign of a host that is missing from the list.
+    for id in "${added[@]}"; do
+      for other in $(found_ids); do
+        if $remote && [ "${plan_host[$other]}" = "${plan_host[$id]}" ] && has_role "$other" broker && has_role "$id" broker; then
+          die "nothing was started: node $id may be on a host that is not listed; list all hosts, and add nodes once the cluster runs"
+        fi
+      done
+    done
+    return 0
+  fi
   registered_brokers "$running" >"$work/registered" || die "nothing was started: cannot list the cluster's brokers"
   while read -r id endpoint; do
     if [[ " ${added[*]} " == *" $id "* ]] && [ "$endpoint" != "$(endpoint_of "$id" client)" ]; then
@@ -240,7 +250,13 @@ wait_ready() {
 }
 
 each_host check "${reachable[@]}" || die "nothing was started"
-if [ ${#added[@]} -gt 0 ]; then require_unused_ids; fi
+if [ ${#added[@]} -gt 0 ]; then
+  if $has_logins && ! $secure; then
+    die "nothing was started: the nodes have logins or ACLs, which node ${added[0]} would lack; create its" \
+      "node-${added[0]}/server.properties from another node's, and run this again"
+  fi
+  require_unused_ids
+fi
 launcher=$FLOTILLA_SCRIPTS/flotilla
 if $remote; then
   name_package

@@ -145,12 +145,12 @@ inspect() { on_host "$1" inspect; }
 # Sets by node id: node_at, node_state, node_pid_at, node_cluster, node_roles_at, node_client, node_internal, node_http_at,
 # node_used, node_voters, node_home; by host: java_at, dir_at, packages_at; and secure_first_host, which is empty
 # unless a node uses TLS; and console, the HTTP address of a broker that serves the web console, if any. Also sets
-# bootstrap_servers, has_units, and the keys of forgotten (node ids) and of forgotten_at (the hosts that record one).
+# bootstrap_servers, has_units, has_logins, and the keys of forgotten (node ids) and of forgotten_at (the hosts that record one).
 inspect_hosts() {
   local host kind rest id
   declare -gA node_at=() node_state=() node_pid_at=() node_cluster=() node_roles_at=() node_client=() node_internal=() \
     node_http_at=() node_used=() node_voters=() node_home=() java_at=() dir_at=() packages_at=() forgotten=() forgotten_at=()
-  reachable=() secure_first_host='' console='' bootstrap_servers='' has_units=false
+  reachable=() secure_first_host='' console='' bootstrap_servers='' has_units=false has_logins=false
   each_host inspect "${hosts[@]}" || true
   if $dry_run; then
     reachable=("${hosts[@]}")
@@ -179,6 +179,7 @@ found_host() { read -r "java_at[$1]" "dir_at[$1]" <<<"$2"; }
 found_package() { packages_at[$1]+=" $2 "; }
 found_console() { console=${console:-$2}; }
 found_bootstrap() { bootstrap_servers=${bootstrap_servers:-$2}; }
+found_logins() { has_logins=true; }
 found_unit() { has_units=true; }
 found_forgotten() { forgotten[$2]=yes forgotten_at[$1]=yes; }
 found_secure() { secure_first_host=$2; }

@@ -19,6 +19,7 @@ node_command() {
 #   package NAME
 #   node ID STATE PID CLUSTER ROLES CLIENT INTERNAL HTTP USED VOTERS DIR    STATE is running or down, USED is yes or no
 #   secure HOST                                          after a node that uses TLS; HOST is its first controller's
+#   logins                                               after a node with SASL or an authorizer
 #   console HTTP                                         after a broker with the HTTP API
 #   bootstrap SERVERS                                    after a node; its controller.quorum.bootstrap.servers
 #   unit                                                 after a node that has a systemd unit
@@ -41,6 +42,9 @@ host_inspect() {
       "$(or_dash "$(node_property "$id" controller.quorum.voters | tr -d ' ')")" "$(node_dir "$id")"
     if [[ $(node_property "$id" listener.security.protocol.map | tr -d ' ') =~ (^|,)(CLIENT|INTERNAL):(SASL_)?SSL ]]; then
       printf 'secure %s\n' "$(or_dash "$(node_property "$id" controller.quorum.bootstrap.servers | cut -d: -f1)")"
+    fi
+    if [ -n "$(node_property "$id" authorizer.class.name)" ] || [[ $(node_property "$id" listener.security.protocol.map) == *SASL_* ]]; then
+      printf 'logins\n'
     fi
     if [ "$(node_property "$id" http.api.enable)" = true ] && [[ $(roles_of "$id") == broker* ]]; then
       printf 'console %s\n' "$(node_http "$id")"

@@ -12,17 +12,14 @@ plan_node() {
   mapfile -t plan_ids < <(for_each_line "${!plan_host[@]}" | sort -n)
 }
 
-# place_node ROLES [HOST]: plans a node with the lowest unused id, by default on the first host with the fewest nodes. It gets
+# place_node ROLES: plans a node with the lowest unused id, on the first host with the fewest nodes. It gets
 # the host's first free port among base_port, base_port + 10 and so on. The id of a forgotten node is never used again,
 # nor is a port at which the nodes still look for a controller.
 place_node() {
-  local id host=${2:-} other port=$base_port taken=,$plan_controllers,
+  local id host=${hosts[0]} other port=$base_port taken=,$plan_controllers,
   declare -A load=()
   for id in "${plan_ids[@]}"; do load[${plan_host[$id]}]=$((${load[${plan_host[$id]}]:-0} + 1)); done
-  if [ -z "$host" ]; then
-    host=${hosts[0]}
-    for other in "${hosts[@]}"; do if [ "${load[$other]:-0}" -lt "${load[$host]:-0}" ]; then host=$other; fi; done
-  fi
+  for other in "${hosts[@]}"; do if [ "${load[$other]:-0}" -lt "${load[$host]:-0}" ]; then host=$other; fi; done
   for id in "${plan_ids[@]}"; do
     if [ "${plan_host[$id]}" = "$host" ]; then taken+=$(endpoint_of "$id" internal),; fi
   done
@@ -102,7 +99,7 @@ plan_missing_voters() {
   done
 }
 
-# plan_added_nodes: the brokers whose directory is missing, then those that the counts or new hosts ask for.
+# plan_added_nodes: the brokers whose directory is missing, then those that the counts ask for.
 plan_added_nodes() {
   local id host last=${plan_ids[-1]} missing=0 roles=broker
   [ -n "$(each_endpoint controller internal)" ] || die "there is no controller in $cluster_dir; list all hosts of the cluster"
@@ -123,7 +120,9 @@ plan_added_nodes() {
     place_nodes $((brokers - $(count_of broker))) broker
   else
     for host in "${hosts[@]}"; do
-      if [[ " ${plan_host[*]} " != *" $host "* ]] && [ -z "${forgotten_at[$host]:-}" ]; then place_node "$roles" "$host"; fi
+      if [[ " ${plan_host[*]} " != *" $host "* ]] && [ -z "${forgotten_at[$host]:-}" ]; then
+        say "$host has no node; to add one, raise the count with --nodes, or with --controllers and --brokers" >&2
+      fi
     done
     if [ "$(count_of controller)" = ${#plan_ids[@]} ]; then place_node broker; fi
   fi
