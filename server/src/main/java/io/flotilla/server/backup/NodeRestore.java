@@ -62,7 +62,7 @@ public final class NodeRestore {
                     + " this command (docs/operate/backup.md). If it is the only voter,"
                     + " restore the whole cluster with --generation");
         }
-        begin(directories.logs);
+        begin(directories.logs, "");
         extractLogs(manifest);
         finish(directories.logs);
     }
@@ -83,7 +83,7 @@ public final class NodeRestore {
                 checkLogDirs(manifest);
             }
             refuseRunningControllers();
-            begin(directories.all());
+            begin(directories.all(), Integer.toString(generation));
             if (manifest != null) {
                 extractLogs(manifest);
             }
@@ -127,7 +127,12 @@ public final class NodeRestore {
     /** A generation that is used twice allocates the same producer ids and epochs twice. */
     private void checkGeneration(int generation, long ofBackup) throws IOException {
         long used = ofBackup;
-        boolean interrupted = directories.all().stream().anyMatch(NodeRestore::isMarked);
+        boolean interrupted = false;
+        for (Path directory : directories.all()) {
+            interrupted |= isMarked(directory)
+                    && Files.readString(directory.resolve(NodeDirectories.RESTORE_MARKER))
+                            .equals(Integer.toString(generation));
+        }
         if (Files.exists(usedGenerationFile())) {
             Long restored =
                     Longs.tryParse(Files.readString(usedGenerationFile()).strip());
@@ -166,8 +171,10 @@ public final class NodeRestore {
         return Files.exists(directory.resolve(NodeDirectories.RESTORE_MARKER));
     }
 
-    /** Marks the directories, and deletes only what an interrupted restore has left in them. */
-    private void begin(List<Path> targets) throws IOException {
+    /**
+     * Marks the directories with the generation, if any, and deletes only what an interrupted restore has left in them.
+     */
+    private void begin(List<Path> targets, String generation) throws IOException {
         directories.requireOutside(backup);
         for (Path directory : targets) {
             List<Path> contents = directories.contents(directory);
@@ -181,7 +188,7 @@ public final class NodeRestore {
             for (Path leftover : directories.contents(directory)) {
                 FileTrees.delete(leftover);
             }
-            DurableFiles.replace(directory.resolve(NodeDirectories.RESTORE_MARKER), "");
+            DurableFiles.replace(directory.resolve(NodeDirectories.RESTORE_MARKER), generation);
         }
     }
 
