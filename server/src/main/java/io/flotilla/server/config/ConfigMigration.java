@@ -79,7 +79,7 @@ public final class ConfigMigration {
         } else if (!voters.isEmpty()) {
             throw new IllegalArgumentException("this is a KRaft file, which names its controllers; leave out --voters");
         }
-        entries.putIfAbsent(KraftFile.INTER_BROKER_CLIENTS, "true");
+
         notes.addAll(KraftFile.translate(entries));
         removeUnknownKeys();
         notes.add("log.dirs must be empty directories: Flotilla does not read Kafka's logs");

@@ -189,8 +189,9 @@ final class KraftFile {
         } else if (clients.isEmpty()) {
             mappings.add("HTTP:SSL");
         }
-        if (protocols.containsValue(SASL_PLAINTEXT) && !protocols.containsKey(ListenerList.HTTP)) {
-            // SCRAM is of no use to a scraper, so such a file may give the HTTP listener another protocol.
+        if ((clients.size() > 1 || protocols.containsValue(SASL_PLAINTEXT))
+                && !protocols.containsKey(ListenerList.HTTP)) {
+            // The first client listener's protocol may be too weak for the HTTP listener, or of no use to a scraper.
             Optional.ofNullable(mappedProtocols(entries).get(ListenerList.HTTP))
                     .ifPresent(protocol -> mappings.add("HTTP:" + protocol));
         }

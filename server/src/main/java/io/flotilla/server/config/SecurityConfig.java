@@ -41,6 +41,7 @@ public record SecurityConfig(
         Authorizer.Settings acls) {
     static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
+    private static final String LOOPBACK = "localhost|127\\..*|::1|\\[::1]";
     private static final String CLIENT = BrokerRegistration.CLIENT_LISTENER;
     private static final String INTERNAL = BrokerRegistration.INTERNAL_LISTENER;
     private static final ServerKey PROTOCOL_MAP = ServerKey.LISTENER_SECURITY_PROTOCOL_MAP;
@@ -265,7 +266,7 @@ public record SecurityConfig(
         listeners.bound().forEach((name, endpoint) -> {
             ListenerSecurity client = byName.get(name);
             Protocol protocol = client == null ? protocols.internal() : client.protocol();
-            if (endpoint.host().matches("localhost|127\\..*|::1|\\[::1]")) {
+            if (endpoint.host().matches(LOOPBACK)) {
                 return;
             }
             if (client != null && protocol == Protocol.SASL_PLAINTEXT) {
@@ -276,6 +277,13 @@ public record SecurityConfig(
                 open.add(name + "://" + endpoint);
             }
         });
+        boolean mixed = clients.values().stream().anyMatch(client -> client.protocol() != Protocol.PLAINTEXT);
+        listeners
+                .http()
+                .filter(endpoint -> mixed
+                        && http.protocol() == Protocol.PLAINTEXT
+                        && !endpoint.host().matches(LOOPBACK))
+                .ifPresent(endpoint -> open.add(ListenerList.HTTP + "://" + endpoint));
         if (!open.isEmpty()) {
             warnings.add("plaintext is accepted on " + String.join(", ", open)
                     + ": anyone who can connect can read and change data; see docs/operate/security.md");

@@ -107,6 +107,20 @@ class ListenersTest {
     }
 
     @Test
+    void httpBesideAPlaintextAndASecureListenerFollowsItsOwnEntryOrIsWarnedAbout() throws Exception {
+        String mixed = KAFKA + "listeners=LOCAL://127.0.0.1:9092,EXTERNAL://:9094,BROKER://:9091,CONTROLLER://:9093\n"
+                + "advertised.listeners=LOCAL://127.0.0.1:9092,EXTERNAL://a:9094,BROKER://a:9091\n"
+                + "inter.broker.listener.name=BROKER\nssl.keystore.location=k\nssl.truststore.location=t\n"
+                + MAP + "LOCAL:PLAINTEXT,EXTERNAL:SSL,BROKER:SSL,CONTROLLER:SSL";
+        NodeConfig open = load(mixed);
+        NodeConfig secured = load(mixed + ",HTTP:SSL");
+
+        assertThat(open.security().warnings(open.listeners())).anyMatch(warning -> warning.contains("HTTP://"));
+        assertThat(secured.security().warnings(secured.listeners())).isEmpty();
+        assertThat(secured.security().http().protocol().isTls()).isTrue();
+    }
+
+    @Test
     void anInterBrokerListenerThatWasClosedToClientsStaysClosedUntilEnabled() throws Exception {
         String tls = KAFKA + MAP + "CONTROLLER:PLAINTEXT,INTERNAL:PLAINTEXT,EXTERNAL:SSL\nssl.keystore.location=k\n";
         String brokerOnly = KAFKA + "process.roles=broker\nnode.id=2\nlisteners=INTERNAL://:29092,EXTERNAL://:9092\n";
