@@ -3,8 +3,10 @@ package io.flotilla.model.balance;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -18,9 +20,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BalancePlanner {
     /** A shift takes the best of this many possible partitions, or of those among the next {@link #SCAN_MAX}. */
-    private static final int CHOICES_MAX = 32;
+    private static final int CHOICES_MAX = 16;
 
-    private static final int SCAN_MAX = 256;
+    private static final int SCAN_MAX = 64;
+
+    /** With more targets than this for each of its partitions, a topic is not counted, to bound the memory. */
+    private static final int TARGETS_PER_PARTITION_MAX = 16;
 
     /** Outweighs any difference between the counts of a topic. */
     private static final int ALREADY_MOVED = 1 << 24;
@@ -28,7 +33,7 @@ public final class BalancePlanner {
     /** The ids of the brokers by index. The targets come first. */
     private final List<Integer> ids = new ArrayList<>();
 
-    private final Map<Integer, Integer> indexes = new TreeMap<>();
+    private final Map<Integer, Integer> indexes = new LinkedHashMap<>();
     private final int targets;
     private final Set<Integer> leaving;
 
@@ -45,8 +50,16 @@ public final class BalancePlanner {
     private final List<List<Partition>> hosted = new ArrayList<>();
     private final int[] cursors;
 
-    /** The counts of one topic, by broker index. */
-    private record TopicCounts(Map<Integer, Integer> replicas, Map<Integer, Integer> leaders) {}
+    /** The counts of one topic, by target. Empty for a topic that is too small to crowd any broker. */
+    private static final class TopicCounts {
+        final int[] replicas;
+        final int[] leaders;
+
+        TopicCounts(int length) {
+            this.replicas = new int[length];
+            this.leaders = new int[length];
+        }
+    }
 
     private static final class Partition {
         final Assignment before;
@@ -85,12 +98,11 @@ public final class BalancePlanner {
         this.leaderCounts = new int[this.targets];
         this.cursors = new int[this.targets];
         targets.forEach(id -> hosted.add(new ArrayList<>()));
-        Map<String, TopicCounts> topics = new TreeMap<>();
+        Map<String, TopicCounts> topics = topicCounts(assignments);
         for (Assignment assignment : assignments) {
             var partition = new Partition(
                     assignment,
-                    topics.computeIfAbsent(
-                            assignment.topic(), name -> new TopicCounts(new TreeMap<>(), new TreeMap<>())),
+                    Objects.requireNonNull(topics.get(assignment.topic())),
                     assignment.replicas().stream().mapToInt(this::index).toArray());
             partitions.add(partition);
             for (int position = 0; position < partition.replicas.length; position++) {
@@ -105,6 +117,15 @@ public final class BalancePlanner {
             String rack = racks.getOrDefault(ids.get(broker), "");
             return rack.isEmpty() ? broker : firstInRack.computeIfAbsent(rack, name -> broker);
         });
+    }
+
+    private Map<String, TopicCounts> topicCounts(List<Assignment> assignments) {
+        Map<String, Integer> sizes = new LinkedHashMap<>();
+        assignments.forEach(assignment -> sizes.merge(assignment.topic(), 1, Integer::sum));
+        Map<String, TopicCounts> topics = new LinkedHashMap<>();
+        sizes.forEach((name, size) ->
+                topics.put(name, new TopicCounts(size * TARGETS_PER_PARTITION_MAX < targets ? 0 : targets)));
+        return topics;
     }
 
     private int index(int id) {
@@ -218,11 +239,11 @@ public final class BalancePlanner {
         int broker = partition.replicas[position];
         if (broker < targets) {
             replicaCounts[broker] += delta;
-            partition.topic.replicas().merge(broker, delta, Integer::sum);
-            if (position == 0) {
-                leaderCounts[broker] += delta;
-                partition.topic.leaders().merge(broker, delta, Integer::sum);
-            }
+            leaderCounts[broker] += position == 0 ? delta : 0;
+        }
+        if (broker < partition.topic.replicas.length) {
+            partition.topic.replicas[broker] += delta;
+            partition.topic.leaders[broker] += position == 0 ? delta : 0;
         }
     }
 
@@ -284,8 +305,8 @@ public final class BalancePlanner {
             return best;
         }
 
-        static int difference(Map<Integer, Integer> counts, int from, int to) {
-            return counts.getOrDefault(from, 0) - counts.getOrDefault(to, 0);
+        static int difference(int[] counts, int from, int to) {
+            return counts.length == 0 ? 0 : counts[from] - counts[to];
         }
     }
 
@@ -310,7 +331,7 @@ public final class BalancePlanner {
         int score(Partition partition, int from, int to) {
             boolean free = position(partition.original, from) < 0 || position(partition.original, to) >= 0;
             return (free ? ALREADY_MOVED : 0)
-                    + 2 * difference(partition.topic.replicas(), from, to)
+                    + 2 * difference(partition.topic.replicas, from, to)
                     + (partition.replicas[0] == from ? 0 : 1);
         }
 
@@ -329,7 +350,7 @@ public final class BalancePlanner {
 
         @Override
         int score(Partition partition, int from, int to) {
-            return 2 * difference(partition.topic.leaders(), from, to) + (partition.isChanged() ? 1 : 0);
+            return 2 * difference(partition.topic.leaders, from, to) + (partition.isChanged() ? 1 : 0);
         }
 
         @Override

@@ -2,7 +2,6 @@ package io.flotilla.model.balance;
 
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 
@@ -16,7 +15,7 @@ final class Equalizer {
     private final Shifts shifts;
 
     /** The shifts that were impossible earlier in this pass, by source. Finding that out takes a full scan. */
-    private final BitSet[] blocked;
+    private final boolean[][] blocked;
 
     /** The units to balance. Brokers are indexes of the loads. */
     interface Shifts {
@@ -30,29 +29,31 @@ final class Equalizer {
     Equalizer(int[] load, Shifts shifts) {
         this.load = load;
         this.shifts = shifts;
-        this.blocked = new BitSet[load.length];
+        this.blocked = new boolean[load.length][];
     }
 
     void run() {
         boolean improved = true;
         while (improved) {
             improved = false;
-            Arrays.setAll(blocked, from -> new BitSet());
-            BitSet exhausted = new BitSet();
+            Arrays.setAll(blocked, from -> new boolean[load.length]);
+            boolean[] exhausted = new boolean[load.length];
             for (int from = mostLoaded(exhausted); from >= 0; from = mostLoaded(exhausted)) {
                 if (relieve(from)) {
                     improved = true;
                 } else {
-                    exhausted.set(from);
+                    exhausted[from] = true;
                 }
             }
         }
     }
 
-    private int mostLoaded(BitSet excluded) {
+    private int mostLoaded(boolean[] excluded) {
         int most = -1;
-        for (int broker = excluded.nextClearBit(0); broker < load.length; broker = excluded.nextClearBit(broker + 1)) {
-            most = most < 0 || load[broker] > load[most] ? broker : most;
+        for (int broker = 0; broker < load.length; broker++) {
+            if (!excluded[broker] && (most < 0 || load[broker] > load[most])) {
+                most = broker;
+            }
         }
         return most;
     }
@@ -72,10 +73,10 @@ final class Equalizer {
         while (!reached.isEmpty()) {
             int from = reached.remove();
             for (int to = 0; to < load.length; to++) {
-                if (previous[to] >= 0 || blocked[from].get(to)) {
+                if (previous[to] >= 0 || blocked[from][to]) {
                     continue;
                 } else if (!shifts.isPossible(from, to)) {
-                    blocked[from].set(to);
+                    blocked[from][to] = true;
                     continue;
                 }
                 previous[to] = from;
@@ -92,14 +93,14 @@ final class Equalizer {
         while (true) {
             int least = -1;
             for (int to = 0; to < load.length; to++) {
-                if (load[to] <= loadMax && !blocked[from].get(to) && (least < 0 || load[to] < load[least])) {
+                if (load[to] <= loadMax && !blocked[from][to] && (least < 0 || load[to] < load[least])) {
                     least = to;
                 }
             }
             if (least < 0 || shifts.shift(from, least)) {
                 return least >= 0;
             }
-            blocked[from].set(least);
+            blocked[from][least] = true;
         }
     }
 
