@@ -104,7 +104,8 @@ final class BrokerServices {
         InternalTopicCreator offsetsTopic = coordinator.topicCreator(controller, revisions);
         this.groups = coordinator.api(offsetsTopic);
         TransactionRouter router = transactionEngine.router(controller, revisions);
-        this.transactions = new TransactionApi(router, kvEngine.router, base.security.authorizer());
+        this.isolation = isolationDetector(base);
+        this.transactions = new TransactionApi(router, kvEngine.router, isolation, base.security.authorizer());
         this.transactionAdmin = transactionEngine.adminApi();
         this.kafkaTransactions = transactionEngine.kafkaApi(router, offsetsTopic);
 
@@ -117,7 +118,6 @@ final class BrokerServices {
         this.gatewayChannels = channels(base, self, List.of(forwardedLogs, forwardedGroups));
         this.topics = new TopicResolver(
                 applied::image, lookups.controllerRevision(), revisions::await, base.security.authorizer());
-        this.isolation = isolationDetector(base);
         GatewayContext gateway = gateway(base, self, applied, coordinator);
         this.publish = new PublishApi(gateway);
         this.transact = new TransactApi(gateway, transactions);

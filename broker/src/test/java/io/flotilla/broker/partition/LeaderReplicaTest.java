@@ -205,6 +205,14 @@ class LeaderReplicaTest {
     }
 
     @Test
+    void r13IsolatedLeaderFailsEndOffsetQueriesBeforeTheirDeadline() {
+        var partition = PartitionFixture.synced().leads(1, 2).after(3_100);
+        var latest = partition.findOffset(OffsetSpec.LATEST);
+        partition.after(200);
+        assertThat(latest.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    }
+
+    @Test
     void r13IsolatedLeaderFailsPendingAcksAsUnknown() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         var ack = partition.produce(Acks.ALL, 1);

@@ -22,7 +22,7 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * @param unsupported the error for a transactional id below the feature level of transactions
  */
-record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
+record FindCoordinatorHandler(KafkaContext context, StaleMetadataFilter staleMetadata, Errors unsupported) {
 
     private static final byte GROUP = 0;
     private static final byte TRANSACTION = 1;
@@ -95,7 +95,7 @@ record FindCoordinatorHandler(KafkaContext context, Errors unsupported) {
 
     private Coordinator coordinator(String topic, String key, int brokerId) {
         MetadataImage image = context.image();
-        if (context.apis().isolation().isIsolatedCoordinator(image, topic, key)) {
+        if (staleMetadata.redirectsCoordinator(image, topic, key)) {
             return failed(
                     key,
                     Errors.COORDINATOR_NOT_AVAILABLE,

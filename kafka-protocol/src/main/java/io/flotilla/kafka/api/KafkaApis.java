@@ -76,7 +76,7 @@ public final class KafkaApis {
         shares.close();
     }
 
-    /** Whether Metadata has omitted this broker. The connection must then close, or older librdkafka keeps using it. */
+    /** Whether a response has omitted this broker. The connection must then close, or the client keeps using it. */
     public boolean hasRedirected() {
         return staleMetadata.hasRedirected();
     }
@@ -98,7 +98,8 @@ public final class KafkaApis {
                         new MetadataHandler(context).metadata(request, caller).thenApply(staleMetadata::apply));
             case DESCRIBE_CLUSTER -> PendingResponse.of(new MetadataHandler(context).describeCluster(request, caller));
             case FIND_COORDINATOR ->
-                PendingResponse.of(new FindCoordinatorHandler(context, noTransactions()).handle(request, caller));
+                PendingResponse.of(
+                        new FindCoordinatorHandler(context, staleMetadata, noTransactions()).handle(request, caller));
             case OFFSET_COMMIT -> PendingResponse.of(new GroupOffsetsHandler(context).commit(request, caller));
             case OFFSET_FETCH -> PendingResponse.of(new GroupOffsetsHandler(context).fetch(request, caller));
             case INIT_PRODUCER_ID -> PendingResponse.of(initProducerId(request, caller));

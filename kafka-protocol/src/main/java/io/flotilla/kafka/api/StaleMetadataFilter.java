@@ -1,6 +1,7 @@
 package io.flotilla.kafka.api;
 
 import io.flotilla.broker.api.metadata.IsolationDetector;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -23,6 +24,20 @@ final class StaleMetadataFilter {
 
     void onProduce() {
         producer = true;
+    }
+
+    /**
+     * Whether FindCoordinator must not name this broker for the key. The connection then closes, because clients repeat
+     * the lookup over a working one. A transactional client counts as a producer.
+     */
+    boolean redirectsCoordinator(MetadataImage image, String internalTopic, String key) {
+        IsolationDetector isolation = context.apis().isolation();
+        boolean redirects = (isolation.isFailoverWindow() || internalTopic.equals(InternalTopics.TRANSACTION_STATE))
+                && isolation.isIsolatedCoordinator(image, internalTopic, key);
+        if (redirects) {
+            redirected = true;
+        }
+        return redirects;
     }
 
     /** Whether a response has left this broker out. */

@@ -1,12 +1,16 @@
 package io.flotilla.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.NewTopic;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.proto.v1.InitTransactionsRequest;
+import io.flotilla.proto.v1.TransactionServiceGrpc;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.io.IOException;
@@ -14,8 +18,10 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -51,6 +57,8 @@ class KafkaIsolationTest {
         int broker = CLUSTER.leader(InternalTopics.CONSUMER_OFFSETS, 0);
         int peer = BROKERS.get(1 - BROKERS.indexOf(broker));
         int partition = CLUSTER.leader("replicated", 0) == broker ? 0 : 1;
+        String localId = transactionalIdOn(broker);
+        String remoteId = transactionalIdOn(peer);
 
         CLUSTER.node(CONTROLLER).shutDown();
         long endNanos =
@@ -81,7 +89,7 @@ class KafkaIsolationTest {
             assertThat(redirect.controllerId()).isEqualTo(peer);
             assertThat(socket.awaitClosed()).isZero();
         }
-        assertThat(findCoordinator(broker).errorCode()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE.code());
+        assertThatTheLookupIsRedirected(broker, KafkaRequests.findCoordinator("readers", 3));
 
         assertThat(leaders(metadata(broker, "unreplicated"))).containsExactlyInAnyOrder(broker, peer);
         assertThat(brokers(metadata(broker, "unreplicated"))).isEqualTo(BROKERS);
@@ -90,6 +98,45 @@ class KafkaIsolationTest {
                 .isEqualTo(BROKERS);
 
         assertThatTheLastBrokerServesReadersAndRedirectsWriters(broker, peer, partition);
+        assertThatTheLookupIsRedirected(broker, findTransactionCoordinator(localId));
+        assertThatTheRequestIsNotForwarded(broker, remoteId);
+    }
+
+    /** Kafka's clients repeat a failed lookup on the connection that they already have. */
+    private static void assertThatTheLookupIsRedirected(int broker, FindCoordinatorRequestData request)
+            throws IOException {
+        try (KafkaSocket socket = CLUSTER.connect(broker)) {
+            assertThat(socket.call(request, 3, FindCoordinatorResponseData.class)
+                            .errorCode())
+                    .isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE.code());
+            assertThat(socket.awaitClosed()).isZero();
+        }
+    }
+
+    /** Behind a network partition, a forwarded request would wait for its timeout. */
+    private static void assertThatTheRequestIsNotForwarded(int broker, String transactionalId) {
+        var request = InitTransactionsRequest.newBuilder()
+                .setTransactionalId(transactionalId)
+                .setTimeoutMs(60_000)
+                .build();
+        try (StubClient client = new StubClient(CLUSTER.address(broker))) {
+            assertThatThrownBy(() -> TransactionServiceGrpc.newBlockingStub(client.channel())
+                            .initTransactions(request))
+                    .hasMessageContaining("the coordinator of transaction '" + transactionalId + "' is broker");
+        }
+    }
+
+    private static String transactionalIdOn(int broker) {
+        AtomicInteger suffix = new AtomicInteger();
+        Await.until("an id is coordinated by broker " + broker, TIMEOUT, () -> {
+            var request = findTransactionCoordinator("writer-" + suffix.incrementAndGet());
+            return call(broker, request, 3, FindCoordinatorResponseData.class).nodeId() == broker;
+        });
+        return "writer-" + suffix.get();
+    }
+
+    private static FindCoordinatorRequestData findTransactionCoordinator(String id) {
+        return new FindCoordinatorRequestData().setKeyType((byte) 1).setKey(id);
     }
 
     private static void assertThatTheLastBrokerServesReadersAndRedirectsWriters(int broker, int peer, int partition)

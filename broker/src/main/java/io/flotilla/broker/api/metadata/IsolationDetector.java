@@ -41,17 +41,15 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
                 isFailoverWindow());
     }
 
-    /** {@link #isIsolatedLeader} for the key's partition of an internal topic; false outside the failover window. */
+    /** {@link #isIsolatedLeader} for the key's partition of an internal topic. */
     public boolean isIsolatedCoordinator(MetadataImage image, String internalTopic, String key) {
-        return isFailoverWindow()
-                && image.topics()
-                        .named(internalTopic)
-                        .filter(topic -> isIsolatedLeader(
-                                image,
-                                topic.name(),
-                                InternalTopic.partitionOf(
-                                        key, topic.partitions().size())))
-                        .isPresent();
+        return image.topics()
+                .named(internalTopic)
+                .filter(topic -> isIsolatedLeader(
+                        image,
+                        topic.name(),
+                        InternalTopic.partitionOf(key, topic.partitions().size())))
+                .isPresent();
     }
 
     /** In the failover window, whether all followers are silent, and the controller too for two session timeouts. */
@@ -59,6 +57,11 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
         return isFailoverWindow()
                 && isOlder(contacts.controllerHeardAtNanos(), 2 * sessionNanos)
                 && image.brokers().all().stream().noneMatch(broker -> hearsFollower(broker.brokerId()));
+    }
+
+    /** Whether another broker is probably unreachable: neither it nor the controller has been heard. */
+    public boolean isCutOffFrom(int id) {
+        return id != brokerId && isControllerSilent() && !hearsFollower(id);
     }
 
     /** Whether the broker has an open replica stream to this one, and used it within a session timeout. */

@@ -1,6 +1,7 @@
 package io.flotilla.broker.api.transaction;
 
 import io.flotilla.broker.api.kv.KvRouter;
+import io.flotilla.broker.api.metadata.IsolationDetector;
 import io.flotilla.broker.kv.KvLimits;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.call.CallContext;
@@ -26,9 +27,12 @@ import java.util.concurrent.CompletionStage;
 public final class TransactionApi implements TransactAttempts {
     private final TransactionRouter router;
     private final KvRouter locks;
+    private final IsolationDetector isolation;
     private final Authorizer authorizer;
 
-    public TransactionApi(TransactionRouter router, KvRouter locks, Authorizer authorizer) {
+    public TransactionApi(
+            TransactionRouter router, KvRouter locks, IsolationDetector isolation, Authorizer authorizer) {
+        this.isolation = isolation;
         this.router = router;
         this.locks = locks;
         this.authorizer = authorizer;
@@ -36,7 +40,7 @@ public final class TransactionApi implements TransactAttempts {
 
     public CompletionStage<InitTransactionsResponse> init(InitTransactionsRequest request, CallContext caller) {
         String id = request.getTransactionalId();
-        return forward(id, ForwardTransactionRequest.newBuilder().setInit(request), caller)
+        return forwardIfReachable(id, ForwardTransactionRequest.newBuilder().setInit(request), caller)
                 .thenApply(response -> InitTransactionsResponse.newBuilder()
                         .setProducer(response.getProducer())
                         .setCoordinatorEndpoint(router.endpointOf(id, caller))
@@ -45,7 +49,7 @@ public final class TransactionApi implements TransactAttempts {
 
     public CompletionStage<EndTransactionResponse> end(EndTransactionRequest request, CallContext caller) {
         String id = request.getProducer().getTransactionalId();
-        return forward(id, ForwardTransactionRequest.newBuilder().setEnd(request), caller)
+        return forwardIfReachable(id, ForwardTransactionRequest.newBuilder().setEnd(request), caller)
                 .thenApply(response -> EndTransactionResponse.newBuilder()
                         .setProducer(response.getProducer())
                         .setCoordinatorEndpoint(router.endpointOf(id, caller))
@@ -69,6 +73,22 @@ public final class TransactionApi implements TransactAttempts {
                 request.getProducer().getTransactionalId(),
                 ForwardTransactionRequest.newBuilder().setEnd(request).setSequence(sequence),
                 caller);
+    }
+
+    /** A broker that is cut off names the coordinator instead, so that the client does not wait for a timeout. */
+    private CompletableFuture<ForwardTransactionResponse> forwardIfReachable(
+            String id, ForwardTransactionRequest.Builder request, CallContext caller) {
+        if (CoordinatorClient.leader(router.locator().locate(id))
+                .filter(isolation::isCutOffFrom)
+                .isEmpty()) {
+            return forward(id, request, caller);
+        }
+        return authorizer.ifAllowed(
+                caller,
+                AclOperation.WRITE,
+                Resource.transactionalId(id),
+                () -> CompletableFuture.failedFuture(
+                        router.locator().notCoordinator(id).exception()));
     }
 
     private CompletableFuture<ForwardTransactionResponse> forward(

@@ -45,6 +45,9 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     /** Non-null while the shard serves operations. */
     private @Nullable S stateMachine;
 
+    /** Set if this leader was isolated (R13) when the current attempt to load began. */
+    private @Nullable FlotillaError isolation;
+
     private long reloadAtNanos = NEVER;
     private long backoffNanos = BACKOFF_NANOS_MIN;
     private long loadStartNanos;
@@ -95,7 +98,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     public <R> void submit(Function<S, CoordinatorResult<R>> operation, ResultCallback<R> callback) {
         S state = stateMachine;
         if (state == null || queue.isFull()) {
-            callback.onFailure(state == null ? errors.loading() : errors.overloaded());
+            callback.onFailure(state == null ? notLoaded() : errors.overloaded());
             return;
         }
         CoordinatorResult<R> result = operation.apply(state);
@@ -110,10 +113,10 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         ifLoaded(state -> enqueue(operation.apply(state), callback), callback::onFailure);
     }
 
-    /** Runs an action on the state machine, or passes COORDINATOR_LOAD_IN_PROGRESS to {@code otherwise}. */
+    /** Runs an action on the state machine, or passes a retriable error to {@code otherwise}. */
     public void ifLoaded(Consumer<S> action, Consumer<FlotillaError> otherwise) {
         if (stateMachine == null) {
-            otherwise.accept(errors.loading());
+            otherwise.accept(notLoaded());
         } else {
             action.accept(stateMachine);
         }
@@ -167,7 +170,14 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
 
     // ---- loading -------------------------------------------------------------------------------------------------
 
+    /** An isolated leader cannot finish loading, and clients retry COORDINATOR_LOAD_IN_PROGRESS on the same broker. */
+    private FlotillaError notLoaded() {
+        return isolation == null ? errors.loading() : isolation;
+    }
+
     private void load() {
+        isolation = null;
+        ifIsolated(error -> isolation = error);
         queue = newQueue();
         reloadAtNanos = NEVER;
         load = new Load();
@@ -200,6 +210,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         @Override
         public void onLoaded(long records) {
             load = null;
+            isolation = null;
             stateMachine = state;
             enqueue(state.onLoaded(image), new NoResponse<>());
             long tookMs = (clock.nanos() - loadStartNanos) / MS;

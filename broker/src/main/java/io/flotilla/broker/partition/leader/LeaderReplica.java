@@ -742,6 +742,9 @@ public final class LeaderReplica implements ReplicaRole {
         }
         fetches.expire(nowNanos, state.highWatermark(), state.leaderEpoch());
         endQueries.expire(nowNanos);
+        if (!endQueries.isEmpty() && isIsolated()) {
+            endQueries.fail(context.errors().isolated());
+        }
         deletions.complete();
         deletions.expire(nowNanos);
         followerFetches.completeWithOffsets(!deletions.isEmpty());

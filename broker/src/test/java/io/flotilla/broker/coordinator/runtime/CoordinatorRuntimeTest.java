@@ -246,6 +246,27 @@ class CoordinatorRuntimeTest {
         assertThat(get().result()).isEqualTo(1);
     }
 
+    /** Clients retry COORDINATOR_LOAD_IN_PROGRESS on the same broker, and an isolated leader never finishes loading. */
+    @Test
+    void isolatedLeaderThatCannotReloadRedirectsItsClients() {
+        log.holdCommits();
+        increment();
+        log.failInFlight(LEADERSHIP_LOST, true);
+        log.detectIsolation();
+        broker.advanceMs(100);
+        assertThat(get().error().code()).isEqualTo(ErrorCode.NOT_COORDINATOR);
+        assertThat(increment().error().outcome()).isEqualTo(Outcome.NOT_APPLIED);
+
+        log.regainContact();
+        log.commit();
+        broker.advanceMs(1_000);
+        assertThat(get().result()).isEqualTo(1);
+
+        log.rejectAppends(BELOW_MIN_ISR);
+        increment();
+        assertThat(get().error().code()).isEqualTo(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+    }
+
     @Test
     void appendInFlightWhenLeadershipIsLostCompletesWithTheResultFromTheLog() {
         log.holdCommits();

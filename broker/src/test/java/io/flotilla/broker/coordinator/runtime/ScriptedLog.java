@@ -120,6 +120,10 @@ public final class ScriptedLog implements ShardLog {
         isolationDetected = true;
     }
 
+    void regainContact() {
+        isolationDetected = false;
+    }
+
     public void confirm() {
         isolated = false;
         unconfirmed.forEach(callback -> callback.onResult(highWatermark));
