@@ -54,15 +54,20 @@ final class FlotillaTransactionalClient implements TransactionalClient {
 
     @Override
     public void rewind() {
-        Map<TopicPartition, Long> offsets = committed();
-        consumer().assignment().forEach(partition -> consumer().seek(partition, offsets.getOrDefault(partition, 0L)));
+        Set<TopicPartition> assigned = Set.copyOf(consumer().assignment());
+        Map<TopicPartition, Long> offsets = committed(assigned);
+        assigned.forEach(partition -> consumer().seek(partition, offsets.getOrDefault(partition, 0L)));
     }
 
     @Override
     public Map<TopicPartition, Long> committed() {
+        return committed(Set.copyOf(load.partitions()));
+    }
+
+    private Map<TopicPartition, Long> committed(Set<TopicPartition> partitions) {
         Map<TopicPartition, Long> offsets = new TreeMap<>();
         consumer()
-                .committed(Set.copyOf(load.partitions()))
+                .committed(partitions)
                 .forEach((partition, offset) -> offsets.put(partition, offset == null ? 0 : offset.offset()));
         return offsets;
     }

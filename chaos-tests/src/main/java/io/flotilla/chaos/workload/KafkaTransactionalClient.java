@@ -68,19 +68,22 @@ final class KafkaTransactionalClient implements TransactionalClient {
     @Override
     public void rewind() {
         var assigned = consumer().assignment();
-        committed().forEach((partition, offset) -> {
-            if (assigned.contains(KafkaWorkloads.kafka(partition))) {
-                consumer().seek(KafkaWorkloads.kafka(partition), offset);
-            }
-        });
+        committed(load.partitions().stream()
+                        .filter(partition -> assigned.contains(KafkaWorkloads.kafka(partition)))
+                        .toList())
+                .forEach((partition, offset) -> consumer().seek(KafkaWorkloads.kafka(partition), offset));
     }
 
     @Override
     public Map<TopicPartition, Long> committed() {
+        return committed(load.partitions());
+    }
+
+    private Map<TopicPartition, Long> committed(List<TopicPartition> partitions) {
         var found = consumer()
-                .committed(load.partitions().stream().map(KafkaWorkloads::kafka).collect(Collectors.toSet()));
+                .committed(partitions.stream().map(KafkaWorkloads::kafka).collect(Collectors.toSet()));
         Map<TopicPartition, Long> offsets = new TreeMap<>();
-        for (TopicPartition partition : load.partitions()) {
+        for (TopicPartition partition : partitions) {
             OffsetAndMetadata offset = found.get(KafkaWorkloads.kafka(partition));
             offsets.put(partition, offset == null ? 0 : offset.offset());
         }

@@ -38,7 +38,10 @@ interface TransactionalClient extends AutoCloseable {
     /** Reads committed records as a member of the group. The first call subscribes to the load's topic. */
     List<Mop.Read> poll();
 
-    /** Seeks to the committed offset in each assigned partition. */
+    /**
+     * Seeks to the committed offset in each assigned partition. It must not ask for the other partitions: their owner
+     * has pending offsets nearly all the time.
+     */
     void rewind();
 
     /** The group's committed offsets, 0 where there is none. Waits while offsets are pending. */
