@@ -9,11 +9,51 @@ import { Cluster, eventually, ROOT } from "./cluster.js";
 const PROMETHEUS = "127.0.0.1:23390";
 const cluster = new Cluster(23292);
 const read = (file) => readFileSync(join(ROOT, file), "utf8");
+const { panels } = JSON.parse(read("monitoring/grafana-dashboard.json"));
+const queries = ({ targets = [] }) =>
+  targets.map(({ expr }) => expr.replaceAll("$job", "flotilla").replaceAll("$__rate_interval", "1m"));
+const flotilla = (command, ...args) => cluster.script("flotilla", command, cluster.bootstrap, ...args);
+
+// No tool holds a transaction open, so this program keeps each one open for a second.
+const TRANSACTIONS_JAVA = `
+  import io.flotilla.client.*;
+  class Transactions {
+    public static void main(String[] args) throws Exception {
+      var producer = new Producer(java.util.Map.of("bootstrap.servers", args[0], "transactional.id", "ledger"));
+      producer.initTransactions();
+      for (boolean commit = true; ; commit = !commit) {
+        producer.beginTransaction();
+        producer.send(ProducerRecord.of("ledger", "key", "value")).join();
+        Thread.sleep(1_000);
+        if (commit) producer.commitTransaction(); else producer.abortTransaction();
+      }
+    }
+  }`;
+
+/** Writes a tool's input file, and returns the option that names it. */
+function partitionsFile(option, partitions) {
+  const file = join(cluster.dir, `${option}.json`);
+  writeFileSync(file, JSON.stringify({ version: 1, partitions }));
+  return `--${option}=${file}`;
+}
 
 async function prometheus(path, query = {}) {
   const body = await (await fetch(`http://${PROMETHEUS}/api/v1/${path}?${new URLSearchParams(query)}`)).json();
   assert.equal(body.status, "success", body.error);
   return body.data;
+}
+
+async function assertWasPositive(query) {
+  const { result } = await prometheus("query", { query: `max_over_time((${query})[10m:1s]) > 0` });
+  assert.ok(result.length > 0, `never above 0: ${query}`);
+}
+
+/** Every query of every panel in a row of the dashboard has been above 0. */
+async function assertRowShowsActivity(title) {
+  const rowOf = (index) => panels.slice(0, index).findLast(({ type }) => type === "row")?.title;
+  const inRow = panels.filter((_, index) => rowOf(index) === title).flatMap(queries);
+  assert.ok(inRow.length > 0, `no row ${title}`);
+  for (const query of inRow) await assertWasPositive(query);
 }
 
 const rules = async () => (await prometheus("rules")).groups.flatMap((group) => group.rules);
@@ -43,11 +83,67 @@ before(async () => {
 
 after(() => cluster.close());
 
+test("the queue panels show held, retried, dead-lettered, dropped and lost records", async () => {
+  await cluster.api("topics", { name: "jobs", partitions: 1 });
+  const configs = { "errors.deadletterqueue.group.enable": "true" };
+  await cluster.api("topics", { name: "jobs-dead", partitions: 1, configs });
+  const deadLetters = "--add-config=errors.deadletterqueue.topic.name=jobs-dead";
+  await flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=careful", deadLetters);
+  const failJob = async (group, type) => {
+    const { records } = await cluster.api(`groups/${group}/receive`, { topics: ["jobs"], wait_ms: 5_000 });
+    const acknowledgements = records.map(({ receipt }) => ({ receipt, type }));
+    await cluster.api(`groups/${group}/acknowledge`, { acknowledgements });
+  };
+  const failJobs = async () => {
+    await cluster.api("topics/jobs/records", { records: [{ value: "job" }] });
+    await failJob("careful", "RELEASE");
+    await failJob("careful", "REJECT");
+    await failJob("careless", "REJECT");
+  };
+  await eventually(failJobs);
+  await cluster.api("topics/jobs/records", { records: [{ value: "deleted unfinished" }] });
+  // A rate needs a sample from before the increase.
+  await eventually(() => assertWasPositive('flotilla_share_group_depth{group="careless"}'));
+  await flotilla("delete-records", partitionsFile("offset-json-file", [{ topic: "jobs", partition: 0, offset: -1 }]));
+  await eventually(async () => {
+    await cluster.api("groups/workers/receive", { topics: ["orders"] });
+    await failJobs();
+    await assertRowShowsActivity("Work queues");
+  });
+});
+
+test("the transaction panels show commits, aborts and an open transaction", async () => {
+  const program = join(cluster.dir, "Transactions.java");
+  writeFileSync(program, TRANSACTIONS_JAVA);
+  await cluster.api("topics", { name: "ledger", partitions: 1 });
+  const java = process.env.JAVA_HOME ? join(process.env.JAVA_HOME, "bin/java") : "java";
+  const libraries = join(ROOT, "cli/target/flotilla/lib/*");
+  const producer = cluster.spawn(java, "-cp", libraries, program, `127.0.0.1:${cluster.port}`);
+  await eventually(() => assertRowShowsActivity("Transactions"));
+  producer.kill();
+});
+
+test("the key-value panels show keys, leases, a watch and the expiry of a killed lock holder's lease", async () => {
+  const watcher = cluster.client("kv", "watch", "/locks/", "--prefix");
+  // The command ends when the tool that started it is gone.
+  const holder = cluster.client("kv", "lock", "/locks/a", "--", "sh", "-c", "while kill -0 $PPID; do sleep 1; done");
+  await eventually(() => assertWasPositive("flotilla_kv_keys"));
+  holder.kill("SIGKILL");
+  await eventually(() => assertRowShowsActivity("Key-value store"));
+  watcher.kill();
+});
+
+test("the balance panels show a reassignment that changes a preferred leader", async () => {
+  await cluster.api("topics", { name: "moved", partitions: 1, replication_factor: 1 });
+  const [{ leader }] = (await eventually(() => cluster.api("topics/moved"))).partitions;
+  const plan = [{ topic: "moved", partition: 0, replicas: [(leader % 3) + 1, leader] }];
+  await flotilla("reassign-partitions", "--execute", partitionsFile("reassignment-json-file", plan));
+  await eventually(() => assertRowShowsActivity("Balance and reassignment"));
+});
+
 test("every dashboard query returns a number, and consumer lag comes first", async () => {
-  const { panels } = JSON.parse(read("monitoring/grafana-dashboard.json"));
   assert.equal(panels[0].title, "Consumer lag");
-  for (const { expr } of panels.flatMap((panel) => panel.targets)) {
-    const query = expr.replaceAll("$job", "flotilla").replaceAll("$__rate_interval", "1m");
+  for (const query of panels.flatMap(queries)) {
     await eventually(async () => {
       const { result } = await prometheus("query", { query });
       assert.ok(result.length > 0 && result.every(({ value }) => Number.isFinite(Number(value[1]))), query);
@@ -68,7 +164,7 @@ test("every alert reads a metric that exists, and names a section of the docs", 
   }
 });
 
-test("the alerts for transactions and queues fire, and end with their cause", () => {
+test("the alerts for transactions, queues and keys fire, and end with their cause", () => {
   execFileSync("promtool", ["test", "rules", join(import.meta.dirname, "alerts.test.yml")]);
 });
 
