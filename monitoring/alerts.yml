@@ -120,6 +120,13 @@ groups:
         annotations:
           summary: "A transaction on {{ $labels.instance }} has blocked read_committed consumers for over 15 minutes"
           runbook: docs/operate/monitoring.md#old-transaction
+      - alert: FlotillaKeyValueStoreFilling
+        expr: max by (job) (flotilla_kv_bytes) / max by (job) (flotilla_kv_limit_bytes) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The key-value store is {{ $value | humanizePercentage }} full; at 100% it rejects new keys and locks"
+          runbook: docs/operate/monitoring.md#full-key-value-store
       - alert: FlotillaCertificateExpiring
         expr: flotilla_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}

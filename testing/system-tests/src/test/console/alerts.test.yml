@@ -58,3 +58,28 @@ tests:
               summary: Share group failing has lost or dropped records of t
               runbook: docs/operate/monitoring.md#discarded-queue-records
       - {eval_time: 70m, alertname: FlotillaQueueRecordsDiscarded, exp_alerts: []}
+  - name: a key-value store fills up, changes its leader and is cleaned up, and another is never used
+    interval: 1m
+    input_series:
+      - series: flotilla_kv_bytes{job="used",instance="a"}
+        values: 800x9 900x2 0x12
+      - series: flotilla_kv_limit_bytes{job="used",instance="a"}
+        values: 1000x12 0x12
+      - series: flotilla_kv_bytes{job="used",instance="b"}
+        values: 0x12 900x6 100x5
+      - series: flotilla_kv_limit_bytes{job="used",instance="b"}
+        values: 0x12 1000x12
+      - series: flotilla_kv_bytes{job="unused",instance="c"}
+        values: 0x25
+      - series: flotilla_kv_limit_bytes{job="unused",instance="c"}
+        values: 0x25
+    alert_rule_test:
+      - {eval_time: 14m, alertname: FlotillaKeyValueStoreFilling, exp_alerts: []}
+      - eval_time: 15m
+        alertname: FlotillaKeyValueStoreFilling
+        exp_alerts:
+          - exp_labels: {severity: warning, job: used}
+            exp_annotations:
+              summary: The key-value store is 90% full; at 100% it rejects new keys and locks
+              runbook: docs/operate/monitoring.md#full-key-value-store
+      - {eval_time: 20m, alertname: FlotillaKeyValueStoreFilling, exp_alerts: []}
