@@ -58,6 +58,16 @@ paths:
           in: query
           description: A page's cursor or an event's id. Overrides position, offset and timestamp_ms.
           schema: {type: string}
+        - name: end_cursor
+          in: query
+          description: The pages end at this cursor. A start outside the log then moves to its nearest end. Not for a tail.
+          schema: {type: string}
+        - name: contains
+          in: query
+          description: >-
+            Returns only the records with this text in their key, value or a header, ignoring the case of ASCII letters.
+            A page then ends after about 100,000 records or 32 MiB were searched, and may be empty. Not for a tail.
+          schema: {type: string, minLength: 1, maxLength: 1024}
         - name: max_records
           in: query
           description: For a page, 100 by default and at most 10,000. A tail is unlimited by default.
@@ -81,6 +91,24 @@ paths:
                 description: >-
                   A message event has a cursor as its id and {"records":[...]}, possibly empty, as its data. An error
                   event with {"error":{...}}, or an end event after max_records, ends the stream.
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/newest:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    get:
+      operationId: findNewestRecords
+      summary: Find the cursors between which the newest records lie
+      description: Merges the partitions by timestamp, taking each backwards from its end.
+      parameters:
+        - {name: partition, in: query, description: The default is all partitions., schema: {type: integer, minimum: 0}}
+        - {name: end_cursor, in: query, description: The previous response's cursor; finds the next older records., schema: {type: string}}
+        - {name: max_records, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 100}}
+        - {name: max_bytes, in: query, description: Ends with the record that reaches this size., schema: {type: integer, minimum: 1, maximum: 33554432, default: 1048576}}
+        - {name: isolation_level, in: query, schema: {type: string, enum: [read_committed, read_uncommitted], default: read_committed}}
+      responses:
+        "200":
+          description: Read the records with this cursor and end_cursor.
+          content: {application/json: {schema: {$ref: "#/components/schemas/NewestRecords"}}}
         default: {$ref: "#/components/responses/Failure"}
   /v1/topics/{topic}/producer-tokens:
     parameters:
@@ -166,6 +194,55 @@ paths:
           description: Each config and its source.
           content: {application/json: {schema: {$ref: "#/components/schemas/Configs"}}}
         default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: alterConfigs
+      summary: Set or delete some of a topic's configs
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}
+      responses:
+        "200":
+          description: All changes were applied.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Name"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/partitions:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    post:
+      operationId: addPartitions
+      summary: Raise a topic's partition count
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/PartitionCount"}}}
+      responses:
+        "200":
+          description: The partitions were added.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Name"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/size:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    get:
+      operationId: describeTopicSize
+      summary: Get each partition's offsets and size
+      responses:
+        "200":
+          description: As the partition leaders report them within 2 s.
+          content: {application/json: {schema: {$ref: "#/components/schemas/TopicSize"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/topics/{topic}/consumers:
+    parameters:
+      - $ref: "#/components/parameters/topic"
+    get:
+      operationId: listTopicConsumers
+      summary: List the consumer groups and share groups that read a topic
+      responses:
+        "200":
+          description: The groups with members or offsets on the topic.
+          content: {application/json: {schema: {$ref: "#/components/schemas/TopicConsumers"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/topics/{topic}/explanation:
     parameters:
       - $ref: "#/components/parameters/topic"
@@ -224,6 +301,14 @@ paths:
           description: Members, committed offsets and lag.
           content: {application/json: {schema: {$ref: "#/components/schemas/Group"}}}
         default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteGroup
+      summary: Delete a consumer group without members, and its offsets
+      responses:
+        "200":
+          description: The group was deleted.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Name"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/groups/{group}/offsets:
     parameters:
       - {name: group, in: path, required: true, schema: {type: string}}
@@ -278,6 +363,89 @@ paths:
         default:
           description: Some or all acknowledgements failed. Has error, and results unless rejected as a whole.
           content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeResponse"}}}
+  /v1/share-groups:
+    get:
+      operationId: listShareGroups
+      summary: List share groups
+      responses:
+        "200":
+          description: All share groups.
+          content: {application/json: {schema: {$ref: "#/components/schemas/ShareGroupList"}}}
+        default:
+          description: An error. If a coordinator is unavailable, it comes with the entries of the others.
+          content: {application/json: {schema: {$ref: "#/components/schemas/ShareGroupList"}}}
+  /v1/share-groups/{group}:
+    parameters:
+      - {name: group, in: path, required: true, schema: {type: string}}
+    get:
+      operationId: describeShareGroup
+      summary: Describe a share group
+      responses:
+        "200":
+          description: Members, and each partition's depth and counters.
+          content: {application/json: {schema: {$ref: "#/components/schemas/ShareGroup"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/share-groups/{group}/redrive:
+    parameters:
+      - {name: group, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: redrive
+      summary: Deliver the source records of dead letters to the group again
+      description: A retry can deliver records twice. The group's position also passes the gone_offsets, so look for those with dry_run.
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/RedriveRequest"}}}
+      responses:
+        "200":
+          description: Repeat the request until next_offset reaches the first end_offset.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RedriveResponse"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/transactional-ids:
+    get:
+      operationId: listTransactions
+      summary: List transactional ids, 1,000 at a time
+      parameters:
+        - {name: start_after, in: query, description: The last id of the previous page., schema: {type: string}}
+        - {name: duration_filter_ms, in: query, description: Only ids with a transaction older than this., schema: {type: integer, format: int64, minimum: 0}}
+      responses:
+        "200":
+          description: Ordered by id.
+          content: {application/json: {schema: {$ref: "#/components/schemas/TransactionList"}}}
+        default:
+          description: An error. If a coordinator is unavailable, it comes with the entries of the others.
+          content: {application/json: {schema: {$ref: "#/components/schemas/TransactionList"}}}
+  /v1/transactional-ids/{id}:
+    parameters:
+      - {name: id, in: path, required: true, description: Percent-encoded UTF-8., schema: {type: string}}
+    get:
+      operationId: describeTransaction
+      summary: Describe a transactional id
+      responses:
+        "200":
+          description: Its state, and the participants of its open transaction.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Transaction"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/transactional-ids/{id}/abort:
+    parameters:
+      - {name: id, in: path, required: true, description: Percent-encoded UTF-8., schema: {type: string}}
+    post:
+      operationId: abortTransaction
+      summary: Abort the open transaction, and fence its producer
+      responses:
+        "200":
+          description: Nothing changes if no transaction is open.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Abort"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/kv/store:
+    get:
+      operationId: describeStore
+      summary: Get the size and the leader of the key-value store
+      responses:
+        "200":
+          description: The store's state.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Store"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/kv/entry:
     parameters:
       - {name: key, in: query, required: true, description: A key of the key-value store., schema: {type: string}}
@@ -340,6 +508,51 @@ paths:
         "200":
           description: A broker that does not respond within 2 s has an error.
           content: {application/json: {schema: {$ref: "#/components/schemas/LogDirs"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/topic-sizes:
+    get:
+      operationId: listTopicSizes
+      summary: Get each topic's record count and size
+      responses:
+        "200":
+          description: As the partition leaders report them within 2 s; without partitions.
+          content: {application/json: {schema: {$ref: "#/components/schemas/TopicSizes"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/reassignments:
+    get:
+      operationId: listReassignments
+      summary: List the ongoing reassignments, with their progress
+      responses:
+        "200":
+          description: One entry per moving partition.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Reassignments"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/users:
+    get:
+      operationId: describeUsers
+      summary: List the users that have a password
+      responses:
+        "200":
+          description: One entry per user and mechanism.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Users"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/acls:
+    get:
+      operationId: describeAcls
+      summary: List the ACLs
+      responses:
+        "200":
+          description: Ordered by resource and principal.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Acls"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/principal:
+    get:
+      operationId: getPrincipal
+      summary: Get the caller's principal
+      responses:
+        "200":
+          description: The name under which ACLs know the caller.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Principal"}}}
         default: {$ref: "#/components/responses/Failure"}
   /v1/cluster/traffic:
     get:
@@ -511,6 +724,7 @@ components:
         records: {type: array, items: {$ref: "#/components/schemas/Record"}}
         cursor: {type: string, description: Continues after these records on any broker.}
         at_end: {type: boolean, description: False if more records may be available now.}
+        scanned: {type: integer, description: With contains; how many records this page searched.}
     Record:
       type: object
       required: [partition, offset, timestamp_ms, headers]
@@ -813,3 +1027,227 @@ components:
         endpoint: {type: string}
         log_end_index: {type: integer, format: int64}
         lag: {type: integer, format: int64}
+        last_contact_ms: {type: integer, format: int64, description: How long ago the leader last heard from the node; -1 if unknown.}
+    NewestRecords:
+      type: object
+      required: [cursor, end_cursor, records, at_start]
+      properties:
+        cursor: {type: string}
+        end_cursor: {type: string}
+        records: {type: integer, description: How many lie between the cursors. May be 0 before at_start.}
+        at_start: {type: boolean, description: Whether there are no older records.}
+    ConfigChanges:
+      type: object
+      required: [changes]
+      properties:
+        changes: {type: array, items: {$ref: "#/components/schemas/ConfigChange"}}
+    ConfigChange:
+      type: object
+      required: [key]
+      properties:
+        key: {type: string}
+        value: {type: string, description: If absent then the default applies again.}
+    PartitionCount:
+      type: object
+      required: [count]
+      properties:
+        count: {type: integer, description: The new total.}
+    TopicSizes:
+      type: object
+      required: [topics]
+      properties:
+        topics: {type: array, items: {$ref: "#/components/schemas/TopicSize"}}
+    TopicSize:
+      type: object
+      required: [name, records, size_bytes, complete]
+      properties:
+        name: {type: string}
+        records: {type: integer, format: int64, description: The number of offsets; it includes those of transaction markers and compacted records.}
+        size_bytes: {type: integer, format: int64, description: Of one replica.}
+        complete: {type: boolean, description: False if a partition is missing because its leader did not respond.}
+        partitions: {type: array, items: {$ref: "#/components/schemas/PartitionSize"}}
+    PartitionSize:
+      type: object
+      required: [partition, start_offset, end_offset, size_bytes]
+      properties:
+        partition: {type: integer}
+        start_offset: {type: integer, format: int64}
+        end_offset: {type: integer, format: int64, description: The leader's log end offset.}
+        size_bytes: {type: integer, format: int64}
+    TopicConsumers:
+      type: object
+      required: [groups, complete]
+      properties:
+        groups: {type: array, items: {$ref: "#/components/schemas/TopicConsumer"}}
+        complete: {type: boolean, description: False if a group could not be described or there are over 1000 of one type.}
+    TopicConsumer:
+      type: object
+      required: [group, type, members]
+      properties:
+        group: {type: string}
+        type: {type: string, enum: [CONSUMER, SHARE]}
+        members: {type: integer}
+        lag: {type: integer, format: int64, description: On this topic. Absent if a leader did not respond.}
+    ShareGroupList:
+      type: object
+      properties:
+        error: {$ref: "#/components/schemas/Error"}
+        groups: {type: array, items: {$ref: "#/components/schemas/ListedShareGroup"}}
+    ListedShareGroup:
+      type: object
+      required: [group, members]
+      properties:
+        group: {type: string}
+        members: {type: integer}
+    ShareGroup:
+      type: object
+      required: [coordinator_id, coordinator_endpoint, members, partitions]
+      properties:
+        coordinator_id: {type: integer}
+        coordinator_endpoint: {type: string}
+        members: {type: array, items: {$ref: "#/components/schemas/ShareGroupMember"}, description: Only Kafka's share consumers.}
+        partitions: {type: array, items: {$ref: "#/components/schemas/SharePartition"}}
+        dead_letter_topic: {type: string, description: Empty for none. Absent without DESCRIBE_CONFIGS on the group.}
+    ShareGroupMember:
+      type: object
+      required: [member_id, client_id, host, topics]
+      properties:
+        member_id: {type: string}
+        client_id: {type: string}
+        host: {type: string}
+        topics: {type: array, items: {type: string}}
+    SharePartition:
+      type: object
+      required: [topic, partition, start_offset, locked, waiting, dead_lettering, redelivered, dead_lettered, dropped, lost]
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        start_offset: {type: integer, format: int64, description: Every record below it is finished.}
+        depth: {type: integer, format: int64, description: The unfinished records. Absent if the leader did not respond.}
+        oldest_age_ms: {type: integer, format: int64}
+        locked: {type: integer}
+        waiting: {type: integer, description: Delayed or backing off.}
+        dead_lettering: {type: integer}
+        redelivered: {type: integer, format: int64}
+        dead_lettered: {type: integer, format: int64}
+        dropped: {type: integer, format: int64, description: Failed while there was no dead-letter topic.}
+        lost: {type: integer, format: int64, description: Deleted before they were finished.}
+    RedriveRequest:
+      type: object
+      required: [topic]
+      properties:
+        topic: {type: string, description: The dead-letter topic.}
+        partition: {type: integer}
+        offset: {type: integer, format: int64, description: By default where the last redrive stopped.}
+        max_records: {type: integer, description: 1000 by default and at most.}
+        dry_run: {type: boolean}
+    RedriveResponse:
+      type: object
+      required: [first_offset, next_offset, end_offset, reopened, skipped, gone_offsets]
+      properties:
+        first_offset: {type: integer, format: int64}
+        next_offset: {type: integer, format: int64}
+        end_offset: {type: integer, format: int64}
+        reopened: {type: integer, description: The records that will be delivered again.}
+        skipped: {type: integer}
+        gone_offsets: {type: array, items: {type: integer, format: int64}, description: Dead letters whose source record has been deleted.}
+    TransactionList:
+      type: object
+      properties:
+        error: {$ref: "#/components/schemas/Error"}
+        transactions: {type: array, items: {$ref: "#/components/schemas/Transaction"}}
+        more: {type: boolean}
+    Transaction:
+      type: object
+      required: [producer, coordinator_id, state, timeout_ms, start_time_ms, duration_ms, topics, groups]
+      properties:
+        producer: {$ref: "#/components/schemas/TransactionalProducer"}
+        coordinator_id: {type: integer}
+        state: {type: string, enum: [Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort]}
+        timeout_ms: {type: integer}
+        start_time_ms: {type: integer, format: int64, description: -1 without a transaction.}
+        duration_ms: {type: integer, format: int64}
+        topics: {type: array, items: {$ref: "#/components/schemas/TopicPartitions"}, description: Empty in a listing.}
+        groups: {type: array, items: {type: string}, description: Empty in a listing.}
+    TransactionalProducer:
+      type: object
+      required: [transactional_id, producer_id, producer_epoch]
+      properties:
+        transactional_id: {type: string}
+        producer_id: {type: integer, format: int64}
+        producer_epoch: {type: integer}
+    Abort:
+      type: object
+      required: [aborted]
+      properties:
+        aborted: {type: boolean}
+    Store:
+      type: object
+      required: [revision, history_start_revision, keys, leases, used_bytes, limit_bytes, leader_id, leader_endpoint, broker_endpoints]
+      properties:
+        revision: {type: integer, format: int64}
+        history_start_revision: {type: integer, format: int64}
+        keys: {type: integer}
+        leases: {type: integer}
+        used_bytes: {type: integer, format: int64}
+        limit_bytes: {type: integer, format: int64}
+        leader_id: {type: integer}
+        leader_endpoint: {type: string}
+        broker_endpoints: {type: array, items: {type: string}}
+    Reassignments:
+      type: object
+      required: [reassignments]
+      properties:
+        reassignments: {type: array, items: {$ref: "#/components/schemas/Reassignment"}}
+    Reassignment:
+      type: object
+      required: [topic, partition, replicas, target, adding, removing, isr, leader]
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        replicas: {type: array, items: {type: integer}}
+        target: {type: array, items: {type: integer}}
+        adding: {type: array, items: {type: integer}}
+        removing: {type: array, items: {type: integer}}
+        isr: {type: array, items: {type: integer}}
+        leader: {type: integer}
+        total_bytes: {type: integer, format: int64, description: Over all adding replicas. Absent if the leader did not respond.}
+        copied_bytes: {type: integer, format: int64}
+    Users:
+      type: object
+      required: [credentials]
+      properties:
+        credentials: {type: array, items: {$ref: "#/components/schemas/Credential"}}
+    Credential:
+      type: object
+      required: [user, mechanism, iterations]
+      properties:
+        user: {type: string}
+        mechanism: {type: string}
+        iterations: {type: integer}
+    Acls:
+      type: object
+      required: [acls]
+      properties:
+        acls: {type: array, items: {$ref: "#/components/schemas/Acl"}}
+    Acl:
+      type: object
+      required: [resource_type, pattern_type, resource_name, principal, host, operation, permission]
+      properties:
+        resource_type: {type: string}
+        pattern_type: {type: string, enum: [LITERAL, PREFIXED]}
+        resource_name: {type: string}
+        principal: {type: string}
+        host: {type: string}
+        operation: {type: string}
+        permission: {type: string, enum: [ALLOW, DENY]}
+    Principal:
+      type: object
+      required: [principal]
+      properties:
+        principal: {type: string}
+    Name:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string, description: The topic or group of the request.}

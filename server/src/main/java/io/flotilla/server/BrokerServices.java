@@ -61,7 +61,7 @@ final class BrokerServices {
     final GroupApi groups;
     final TransactionApi transactions;
     final KafkaTransactionApi kafkaTransactions;
-    private final TransactionAdminApi transactionAdmin;
+    final TransactionAdminApi transactionAdmin;
     final TopicResolver topics;
     final RevisionWaiter revisions;
     final ProducerIdSource ids;

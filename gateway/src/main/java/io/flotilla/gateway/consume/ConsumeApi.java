@@ -13,7 +13,9 @@ import io.flotilla.proto.v1.ReceiveStreamRequest;
 import io.flotilla.proto.v1.ReceiveStreamResponse;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.proto.v1.WatchKeysResponse;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /** Opens Read, Consume, ReceiveStream and Watch streams. Thread-safe; never blocks. */
 public final class ConsumeApi {
@@ -27,8 +29,20 @@ public final class ConsumeApi {
     }
 
     public StreamSession read(ReadRequest request, CallContext caller, ResponseSink<ReadResponse> sink) {
+        return read(request, null, caller, sink);
+    }
+
+    /**
+     * @param endOffsets if not null, the read ends before these offsets and omits the other partitions. A start offset
+     *     outside the log then moves to its nearest end. Needs {@code stop_at_end}
+     */
+    public StreamSession read(
+            ReadRequest request,
+            @Nullable Map<Integer, Long> endOffsets,
+            CallContext caller,
+            ResponseSink<ReadResponse> sink) {
         ReadSession session = new ReadSession(context, memory, nextLoop(), caller, sink, request);
-        session.execute(session::start);
+        session.execute(() -> session.start(endOffsets));
         return session;
     }
 

@@ -37,6 +37,9 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
     /** Start offsets that the client has yet to be sent. */
     private final Map<Integer, Long> startOffsets = new TreeMap<>();
 
+    /** See {@link ConsumeApi#read}. */
+    private @Nullable Map<Integer, Long> endOffsets;
+
     private @Nullable RecordFeed feed;
     private @Nullable FlotillaError failure;
     private int messageBytesMax;
@@ -57,7 +60,8 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
         this.request = request;
     }
 
-    void start() {
+    void start(@Nullable Map<Integer, Long> ends) {
+        endOffsets = ends;
         messageBytesMax = Limits.messageBytes(request.getMaxMessageBytes());
         readCommitted = Limits.isReadCommitted(request.getIsolationLevelValue());
         Limits.requireKnownPosition(request.getPositionValue());
@@ -88,6 +92,14 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
         }
         feed = new RecordFeed(context, memory, caller, this::execute, ResetPolicy.NONE, readCommitted, this);
         addPartitions(topic, request.hasPartition() ? 1 : count, partition -> {
+            int number = partition.name.partition();
+            if (endOffsets != null) {
+                partition.endOffset = endOffsets.getOrDefault(number, 0L);
+                if (request.getOffsetsOrDefault(number, 0) >= partition.endOffset) {
+                    unfinished.remove(partition);
+                    return;
+                }
+            }
             // Look up the end first: an unmatched timestamp starts there, and must not skip newer records.
             find(partition, OffsetSpec.LATEST, end -> findStart(partition, end));
         });
@@ -105,12 +117,18 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
 
     private void findStart(PartitionPosition partition, long end) {
         if (request.getStopAtEnd()) {
-            partition.endOffset = end;
+            partition.endOffset = Math.min(partition.endOffset, end);
         }
         int number = partition.name.partition();
         if (request.containsOffsets(number) || request.hasOffset()) {
             long offset = request.getOffsetsOrDefault(number, request.getOffset());
-            if (offset > end && readCommitted) { // an offset behind an open transaction is valid, and waits for it
+            if (endOffsets != null) {
+                find(
+                        partition,
+                        OffsetSpec.EARLIEST,
+                        first -> startAt(partition, Math.max(first, Math.min(offset, end))));
+            } else if (offset > end
+                    && readCommitted) { // an offset behind an open transaction is valid, and waits for it
                 find(
                         Objects.requireNonNull(feed).uncommittedLookup(),
                         partition,

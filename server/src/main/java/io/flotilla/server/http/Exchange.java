@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.broker.network.CallMemory;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.security.Authenticator;
 import io.flotilla.broker.security.Identity;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -26,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Date;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -139,6 +141,17 @@ public final class Exchange {
         return connection.security;
     }
 
+    /** "Password" and "Bearer", if this connection may log in with a password or a token. */
+    public List<String> loginSchemes() {
+        List<String> mechanisms = connection.security.mechanisms(connection.channel);
+        boolean passwords = !connection.security.authenticator().refusesClearPasswords();
+        return mechanisms.stream()
+                .filter(mechanism -> passwords || mechanism.equals(Authenticator.OAUTHBEARER))
+                .map(mechanism -> mechanism.equals(Authenticator.OAUTHBEARER) ? "Bearer" : "Password")
+                .distinct()
+                .toList();
+    }
+
     /** Counts the connection against the caller's quota; throws at the limit. Event loop only. */
     public void admit(CallContext caller) {
         connection.security.admit(connection.channel, caller);
@@ -225,7 +238,10 @@ public final class Exchange {
             connection.execute(() -> {
                 HttpResponse head = head(status, contentType);
                 headers.forEach(head.headers()::set);
-                if (connection.security.authenticator().refusesClearPasswords()) {
+                if (status == 401 && headers().contains("X-Requested-With")) {
+                    // A page with its own login form. Browsers prompt only for the Basic scheme.
+                    head.headers().set("WWW-Authenticate", loginSchemes());
+                } else if (connection.security.authenticator().refusesClearPasswords()) {
                     head.headers().remove("WWW-Authenticate"); // a browser would prompt for the password, and send it
                 }
                 head.headers().set("Content-Length", content.size());

@@ -6,18 +6,24 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
+import io.flotilla.proto.v1.AlterConfigsRequest;
+import io.flotilla.proto.v1.ConfigAlteration;
+import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
+import io.flotilla.proto.v1.NewPartitions;
 import io.flotilla.proto.v1.NewTopic;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.server.http.HttpException;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Creates and deletes topics, and resets offsets. */
+/** Creates, changes and deletes topics, and resets offsets. */
 final class AdminRoutes {
     /** Low because the parser builds a tree many times this size, outside the memory budget. Fits 10,000 offsets. */
     private static final int BODY_BYTES_MAX = 512 << 10;
@@ -50,6 +56,33 @@ final class AdminRoutes {
         }));
     }
 
+    static void alterConfigs(ApiCall call) {
+        ConfigAlteration.Builder body = ConfigAlteration.newBuilder();
+        readBody(call, body, List.of("changes"), () -> {
+            body.getResourceBuilder()
+                    .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC)
+                    .setName(call.resource());
+            var request = AlterConfigsRequest.newBuilder().addAlterations(body).build();
+            call.then(call.backend().admin().alterConfigs(request, call.lookup()), response -> {
+                HttpException.throwIfSet(response.getResults(0).getError());
+                call.respond(json -> json.writeStringField("name", call.resource()));
+            });
+        });
+    }
+
+    static void addPartitions(ApiCall call) {
+        NewPartitions.Builder body = NewPartitions.newBuilder();
+        readBody(call, body, List.of("count"), () -> {
+            var request = CreatePartitionsRequest.newBuilder()
+                    .addTopics(body.setTopic(call.resource()))
+                    .build();
+            call.then(call.backend().admin().createPartitions(request, call.lookup()), response -> {
+                HttpException.throwIfSet(response.getResults(0).getError());
+                call.respond(json -> json.writeStringField("name", call.resource()));
+            });
+        });
+    }
+
     /** The body has the shape that {@link OffsetsRoute} returns, so a client can preview a reset there. */
     static void resetOffsets(ApiCall call) {
         ReadRequest.Builder body = ReadRequest.newBuilder();
@@ -72,6 +105,18 @@ final class AdminRoutes {
                 response.getResultsList().forEach(result -> HttpException.throwIfSet(result.getError()));
                 call.respond(json -> OffsetsRoute.write(json, body.getTopic(), body.getOffsetsMap()));
             });
+        });
+    }
+
+    /** As the other {@code readBody}, for a route that takes only some of the message's fields. */
+    static void readBody(ApiCall call, Message.Builder message, List<String> fields, Runnable next) {
+        readBody(call, message, () -> {
+            for (var field : message.getAllFields().keySet()) {
+                if (!fields.contains(field.getName())) {
+                    throw invalidBody("unknown field " + field.getName() + "; use " + String.join(", ", fields));
+                }
+            }
+            next.run();
         });
     }
 

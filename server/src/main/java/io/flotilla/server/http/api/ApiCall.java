@@ -1,19 +1,26 @@
 package io.flotilla.server.http.api;
 
 import com.google.common.primitives.Longs;
+import com.google.protobuf.Message;
 import io.flotilla.broker.network.CallMemory;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * An API request that has passed authentication and the connection limits.
@@ -60,6 +67,33 @@ record ApiCall(
     void respond(FlotillaError error, Json.Content fields) {
         HttpException failure = new HttpException(error);
         exchange.respond(failure.status(), Json.CONTENT_TYPE, failure.headers(), Json.object(fields));
+    }
+
+    /** Sends a request from a worker thread, and responds with the fields of its response. */
+    void respondWith(Supplier<CompletionStage<? extends Message>> request) {
+        execute(() -> then(request.get(), response -> respond(json -> ProtoJson.writeFields(json, response))));
+    }
+
+    /** Responds with a listing, and with the first error of the coordinators whose entries it lacks. */
+    void respondPartial(List<io.flotilla.proto.v1.Error> errors, Json.Content fields) {
+        if (errors.isEmpty()) {
+            respond(fields);
+            return;
+        }
+        FlotillaError error = Errors.ofMessage(errors.get(0));
+        respond(error, json -> {
+            Json.writeError(json, "error", error);
+            fields.writeTo(json);
+        });
+    }
+
+    /** For an optional part of a response, whose denial must not be audited. */
+    boolean allows(AclOperation operation, Resource target) {
+        return exchange.security().authorizer().allows(caller, operation, target);
+    }
+
+    void recordQuota(QuotaKey.Type type, int bytes) {
+        exchange.security().quotas().record(caller, type, bytes);
     }
 
     boolean base64() {

@@ -3,6 +3,9 @@ package io.flotilla.server.http.api;
 import io.flotilla.broker.api.admin.AdminApi;
 import io.flotilla.broker.api.group.GroupApi;
 import io.flotilla.broker.api.metadata.MetadataApi;
+import io.flotilla.broker.api.share.ShareAdminApi;
+import io.flotilla.broker.api.transaction.TransactionAdminApi;
+import io.flotilla.broker.api.transaction.TransactionApi;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
@@ -17,6 +20,9 @@ public record Backend(
         TransactApi transact,
         ConsumeApi consume,
         QueueApi queues,
+        ShareAdminApi shares,
+        TransactionApi transactions,
+        TransactionAdminApi transactionAdmin,
         KvApi kv,
         MetadataApi metadata,
         GroupApi groups,

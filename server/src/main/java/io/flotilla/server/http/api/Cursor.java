@@ -87,6 +87,13 @@ final class Cursor {
         return Math.max(0, partition);
     }
 
+    /** A cursor of the same read at other offsets. */
+    Cursor withOffsets(Map<Integer, Long> other) {
+        Cursor moved = new Cursor(topic, partition);
+        moved.advance(other);
+        return moved;
+    }
+
     int partition() {
         return partition;
     }

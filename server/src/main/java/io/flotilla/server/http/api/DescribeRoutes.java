@@ -1,22 +1,21 @@
 package io.flotilla.server.http.api;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.error.ErrorCode;
-import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;
-import io.flotilla.model.wire.Errors;
+import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import io.flotilla.proto.v1.BrokerLogDirs;
 import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.proto.v1.DescribeAclsRequest;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResult;
-import io.flotilla.proto.v1.DescribeGroupsRequest;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
 import io.flotilla.proto.v1.DescribeQuorumRequest;
+import io.flotilla.proto.v1.DescribeQuorumResponse;
+import io.flotilla.proto.v1.DescribeUsersRequest;
 import io.flotilla.proto.v1.ExplainPartitionRequest;
-import io.flotilla.proto.v1.GroupDescription;
-import io.flotilla.proto.v1.ListGroupsRequest;
-import io.flotilla.proto.v1.ListedGroup;
 import io.flotilla.proto.v1.LogDir;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeResponse;
@@ -25,16 +24,16 @@ import io.flotilla.proto.v1.Topic;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
 import java.io.IOException;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Describes topics, groups and the cluster. */
+/** Describes topics and the cluster, with its users and ACLs. */
 final class DescribeRoutes {
-    private static final long PEER_TIMEOUT_MS = 2_000;
+    static final long PEER_TIMEOUT_MS = 2_000;
 
     /** A name that no topic can have; a request without names would describe all topics. */
     private static final List<String> NO_TOPICS = List.of(".");
@@ -148,6 +147,10 @@ final class DescribeRoutes {
     }
 
     static void topic(ApiCall call) {
+        withTopic(call, topic -> call.respond(json -> ProtoJson.writeFields(json, topic)));
+    }
+
+    static void withTopic(ApiCall call, Consumer<Topic> next) {
         String name = call.resource();
         call.then(
                 call.backend().topics().resolve(name, 0, AclOperation.DESCRIBE, call.lookup()),
@@ -156,14 +159,22 @@ final class DescribeRoutes {
                         throw new HttpException(
                                 404, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '" + name + "' does not exist");
                     }
-                    call.respond(json -> ProtoJson.writeFields(json, cluster.getTopics(0)));
+                    next.accept(cluster.getTopics(0));
                 }));
     }
 
-    static void cluster(ApiCall call) {
-        CompletionStage<Json.Content> quorum = call.backend()
+    private static CompletionStage<DescribeQuorumResponse> quorum(ApiCall call) {
+        if (!call.allows(AclOperation.DESCRIBE, Resource.CLUSTER)) {
+            return CompletableFuture.failedFuture(new HttpException(
+                    403, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "the quorum needs DESCRIBE on the cluster"));
+        }
+        return call.backend()
                 .metadata()
-                .describeQuorum(DescribeQuorumRequest.getDefaultInstance(), call.callerWithin(PEER_TIMEOUT_MS))
+                .describeQuorum(DescribeQuorumRequest.getDefaultInstance(), call.callerWithin(PEER_TIMEOUT_MS));
+    }
+
+    static void cluster(ApiCall call) {
+        CompletionStage<Json.Content> quorum = quorum(call)
                 .handle((state, failure) -> failure == null
                         ? json -> ProtoJson.writeField(json, "quorum", state)
                         : json -> Json.writeError(
@@ -182,45 +193,32 @@ final class DescribeRoutes {
                         })));
     }
 
-    static void groups(ApiCall call) {
-        describe(call, NO_TOPICS, loaded -> listGroups(call));
+    static void principal(ApiCall call) {
+        call.respond(json -> json.writeStringField(
+                "principal", Authorizer.principal(call.caller().principal())));
     }
 
-    private static void listGroups(ApiCall call) {
-        call.then(call.backend().groups().listGroups(ListGroupsRequest.getDefaultInstance(), call.lookup()), list -> {
-            List<ListedGroup> groups = list.getGroupsList().stream()
-                    .sorted(Comparator.comparing(ListedGroup::getGroup))
-                    .toList();
-            if (list.getErrorsCount() == 0) {
-                call.respond(json -> ProtoJson.writeArray(json, "groups", groups));
-                return;
-            }
-            FlotillaError error = Errors.ofMessage(list.getErrors(0));
-            call.respond(error, json -> {
-                Json.writeError(json, "error", error);
-                ProtoJson.writeArray(json, "groups", groups);
-            });
-        });
+    static void users(ApiCall call) {
+        var request = DescribeUsersRequest.newBuilder().setMinRevision(1).build();
+        call.respondWith(() -> call.backend().admin().security().describeUsers(request, call.lookup()));
     }
 
-    static void group(ApiCall call) {
-        describe(call, NO_TOPICS, loaded -> describeGroup(call));
-    }
-
-    private static void describeGroup(ApiCall call) {
-        var request = DescribeGroupsRequest.newBuilder()
-                .addGroups(call.resource())
-                .setWithLag(true)
+    static void acls(ApiCall call) {
+        var request = DescribeAclsRequest.newBuilder()
+                .setMinRevision(1)
+                .setIncludeTransactionalIds(true)
+                .setIncludeKeys(true)
                 .build();
-        call.then(call.backend().groups().describeGroups(request, call.lookup()), response -> {
-            GroupDescription group = response.getGroups(0);
-            HttpException.throwIfSet(group.getError());
-            call.respond(json -> ProtoJson.writeFields(json, group));
-        });
+        call.respondWith(() -> call.backend().admin().security().describeAcls(request, call.lookup()));
+    }
+
+    /** Continues once a starting broker has its first metadata. */
+    static void afterMetadata(ApiCall call, Runnable next) {
+        describe(call, NO_TOPICS, loaded -> next.run());
     }
 
     /** Waits for a starting broker's first metadata, without which the cluster would look empty. */
-    private static void describe(ApiCall call, List<String> topics, Consumer<MetadataServiceDescribeResponse> next) {
+    static void describe(ApiCall call, List<String> topics, Consumer<MetadataServiceDescribeResponse> next) {
         var request = MetadataServiceDescribeRequest.newBuilder().setMinRevision(1);
         topics.forEach(name -> request.addTopicsBuilder().setName(name));
         call.execute(() -> call.then(call.backend().metadata().describe(request.build(), call.lookup()), next));

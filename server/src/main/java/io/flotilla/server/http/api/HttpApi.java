@@ -22,16 +22,18 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The routes under {@code /v1}, and the checks that every request to them passes. Thread-safe. */
 public final class HttpApi {
     private static final String RECORDS = "/v1/topics/{topic}/records";
+    private static final String NEWEST = "/v1/topics/{topic}/newest";
     private static final String TRANSACTIONS = "/v1/transactions";
     private static final String RECEIVE = "/v1/groups/{group}/receive";
     private static final String KEY = "/v1/kv/entry";
     private static final String KEYS = "/v1/kv/entries";
-    private static final Set<String> UNDER_QUOTA = Set.of(RECORDS, TRANSACTIONS, RECEIVE, KEY, KEYS);
+    private static final Set<String> UNDER_QUOTA = Set.of(RECORDS, NEWEST, TRANSACTIONS, RECEIVE, KEY, KEYS);
 
     private final HttpApiConfig config;
     private final boolean broker;
@@ -58,11 +60,18 @@ public final class HttpApi {
     }
 
     public List<Route> routes() {
+        return Stream.of(dataRoutes(), topicRoutes(), groupRoutes(), clusterRoutes())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private List<Route> dataRoutes() {
         LongRequests longRequests = new LongRequests(config.tailsMax());
         ReadRoute read = new ReadRoute(longRequests);
         return List.of(
                 route("POST", RECORDS, List.of("encoding"), PublishRoutes::publish),
                 route("GET", RECORDS, ReadRoute.PARAMETERS, read::read),
+                route("GET", NEWEST, NewestRoute.PARAMETERS, NewestRoute::find),
                 route("POST", "/v1/topics/{topic}/producer-tokens", List.of(), PublishRoutes::createToken),
                 route("POST", TRANSACTIONS, List.of("encoding"), PublishRoutes::transact),
                 route("POST", RECEIVE, List.of("encoding"), call -> QueueRoutes.receive(call, longRequests)),
@@ -71,33 +80,70 @@ public final class HttpApi {
                 route("PUT", KEY, List.of("key", "if_revision", "encoding"), KvRoutes::put),
                 route("DELETE", KEY, List.of("key", "if_revision"), KvRoutes::delete),
                 route("GET", KEYS, KvRoutes.LIST_PARAMETERS, KvRoutes::list),
+                route("GET", "/v1/kv/store", List.of(), KvRoutes::describeStore));
+    }
+
+    private List<Route> topicRoutes() {
+        return List.of(
                 route("GET", "/v1/topics", List.of(), DescribeRoutes::topics),
                 route("GET", "/v1/topics/{topic}", List.of(), DescribeRoutes::topic),
                 route("POST", "/v1/topics", List.of(), AdminRoutes::createTopic),
                 route("DELETE", "/v1/topics/{topic}", List.of(), AdminRoutes::deleteTopic),
                 route("GET", "/v1/topics/{topic}/configs", List.of(), DescribeRoutes::configs),
+                route("POST", "/v1/topics/{topic}/configs", List.of(), AdminRoutes::alterConfigs),
+                route("POST", "/v1/topics/{topic}/partitions", List.of(), AdminRoutes::addPartitions),
+                route("GET", "/v1/topics/{topic}/size", List.of(), SizeRoutes::topic),
+                route("GET", "/v1/topics/{topic}/consumers", List.of(), TopicConsumersRoute::list),
                 route("GET", "/v1/topics/{topic}/explanation", List.of("partition"), DescribeRoutes::explanation),
-                route("GET", "/v1/topics/{topic}/offsets", OffsetsRoute.PARAMETERS, OffsetsRoute::list),
+                route("GET", "/v1/topics/{topic}/offsets", OffsetsRoute.PARAMETERS, OffsetsRoute::list));
+    }
+
+    private List<Route> groupRoutes() {
+        return List.of(
+                route("GET", "/v1/groups", List.of(), GroupRoutes::list),
+                route("GET", "/v1/groups/{group}", List.of(), GroupRoutes::describe),
+                route("DELETE", "/v1/groups/{group}", List.of(), GroupRoutes::delete),
                 route("POST", "/v1/groups/{group}/offsets", List.of(), AdminRoutes::resetOffsets),
+                route("GET", "/v1/share-groups", List.of(), GroupRoutes::listShareGroups),
+                route("GET", "/v1/share-groups/{group}", List.of(), GroupRoutes::describeShareGroup),
+                route("POST", "/v1/share-groups/{group}/redrive", List.of(), GroupRoutes::redrive));
+    }
+
+    private List<Route> clusterRoutes() {
+        return List.of(
+                route("GET", "/v1/transactional-ids", TransactionRoutes.LIST_PARAMETERS, TransactionRoutes::list),
+                route("GET", "/v1/transactional-ids/{id}", List.of(), TransactionRoutes::describe),
+                route("POST", "/v1/transactional-ids/{id}/abort", List.of(), TransactionRoutes::abort),
                 route("GET", "/v1/cluster/log-dirs", List.of(), DescribeRoutes::logDirs),
                 route("GET", "/v1/cluster/traffic", List.of(), DescribeRoutes::traffic),
-                route("GET", "/v1/groups", List.of(), DescribeRoutes::groups),
-                route("GET", "/v1/groups/{group}", List.of(), DescribeRoutes::group),
+                route("GET", "/v1/cluster/topic-sizes", List.of(), SizeRoutes::topics),
+                route("GET", "/v1/cluster/reassignments", List.of(), SizeRoutes::reassignments),
+                route("GET", "/v1/users", List.of(), DescribeRoutes::users),
+                route("GET", "/v1/acls", List.of(), DescribeRoutes::acls),
+                route("GET", "/v1/principal", List.of(), DescribeRoutes::principal),
                 route("GET", "/v1/cluster", List.of(), DescribeRoutes::cluster),
                 route("GET", "/v1/openapi.yaml", List.of(), call -> call.execute(() -> openApi(call))));
     }
 
     /**
-     * The web console's files. They hold no data, so unlike the API they may be opened by a link from another site. A
-     * controller-only node serves them too, and the console shows the API's error.
+     * The web console's files. They hold no data, so unlike the API they may be opened by a link from another site, and
+     * before a login, for which they have a form. A controller-only node serves them too, and the console shows the
+     * API's error.
      */
     public List<Route> consoleRoutes() {
-        Route.Handler file = (exchange, target, name) -> exchange.authenticate(caller -> {
-            if (broker) {
-                requireEnabled();
+        Route.Handler file = (exchange, target, name) -> {
+            Runnable send = () -> {
+                if (broker) {
+                    requireEnabled();
+                }
+                exchange.runOn(workers, () -> ConsoleFiles.send(exchange, name));
+            };
+            if (exchange.loginSchemes().isEmpty()) { // so that no login form is served over plaintext by mistake
+                exchange.authenticate(caller -> send.run());
+            } else {
+                send.run();
             }
-            exchange.runOn(workers, () -> ConsoleFiles.send(exchange, name));
-        });
+        };
         return List.of(new Route("GET", "/", List.of(), file), new Route("GET", "/console/{file}", List.of(), file));
     }
 

@@ -60,6 +60,10 @@ final class KvRoutes {
                 }));
     }
 
+    static void describeStore(ApiCall call) {
+        call.respondWith(() -> call.backend().kv().describe(call.caller()));
+    }
+
     static void put(ApiCall call) {
         boolean base64 = call.base64();
         PutRequest.Builder put = PutRequest.newBuilder().setKey(key(call));

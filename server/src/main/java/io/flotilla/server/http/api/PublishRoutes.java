@@ -87,7 +87,7 @@ final class PublishRoutes {
     }
 
     static void recordQuota(ApiCall call, int bytes) {
-        call.exchange().security().quotas().record(call.caller(), QuotaKey.Type.PRODUCER_BYTE_RATE, bytes);
+        call.recordQuota(QuotaKey.Type.PRODUCER_BYTE_RATE, bytes);
     }
 
     static void transact(ApiCall call) {

@@ -5,7 +5,9 @@ import io.flotilla.gateway.consume.StreamSession;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.QuotaKey;
 import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.ReadRequest;
@@ -13,13 +15,25 @@ import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Reads one page of a topic, or streams it as server-sent events if the client accepts them. Thread-safe. */
 final class ReadRoute {
     static final List<String> PARAMETERS = List.of(
-            "partition", "position", "offset", "timestamp_ms", "cursor", "max_records", "encoding", "isolation_level");
+            "partition",
+            "position",
+            "offset",
+            "timestamp_ms",
+            "cursor",
+            "end_cursor",
+            "contains",
+            "max_records",
+            "encoding",
+            "isolation_level");
 
     private static final int PAGE_RECORDS_DEFAULT = 100;
     private static final int PAGE_RECORDS_MAX = 10_000;
@@ -42,35 +56,62 @@ final class ReadRoute {
                 && exchange.headers().getAll("Accept").stream().anyMatch(ACCEPTS_EVENTS.asPredicate());
         boolean base64 = call.base64();
         ReadRequest.Builder request = request(call, tail);
-        if (tail) {
+        if (tail
+                && (call.parameters().containsKey("contains")
+                        || call.parameters().containsKey("end_cursor"))) {
+            throw HttpException.invalid(400, "contains and end_cursor apply to a page, not to a tail; omit them");
+        } else if (tail) {
             longRequests.add(exchange);
         }
+        withTopic(call, request, topic -> {
+            Cursor end = endCursor(call, request, topic.id());
+            Cursor cursor = applyCursor(call, request, topic.id());
+            if (tail) {
+                RecordTail sink = new RecordTail(exchange, call.memory(), cursor, base64);
+                sink.attach(open(call, request, null, sink));
+                exchange.every(KEEP_ALIVE_MS, sink::keepAlive);
+            } else {
+                RecordSearch search = search(call);
+                RecordPage sink =
+                        new RecordPage(exchange, call.memory(), cursor, base64, request.getMaxRecords(), search);
+                open(
+                        call,
+                        search == null ? request : request.clearMaxRecords(),
+                        end == null ? null : end.offsets(),
+                        sink);
+                exchange.every(PAGE_TIMEOUT_MS, () -> sink.fail(timedOut()));
+            }
+        });
+    }
+
+    /** The bytes that a search reads count against the caller's quota, although few of them are sent. */
+    private static @Nullable RecordSearch search(ApiCall call) {
+        String text = call.parameters().get("contains");
+        return text == null
+                ? null
+                : new RecordSearch(text, bytes -> call.recordQuota(QuotaKey.Type.CONSUMER_BYTE_RATE, bytes));
+    }
+
+    /** Continues on a worker thread if the caller may read the topic, with memory charged for a cursor. */
+    static void withTopic(ApiCall call, ReadRequest.Builder request, Consumer<TopicImage> next) {
         call.then(
                 call.backend()
                         .topics()
                         .resolve(call.resource(), request.getPartition(), AclOperation.READ, call.lookup()),
                 topic -> {
-                    Cursor cursor = applyCursor(call, request, topic.id());
-                    call.memory()
-                            .charge((long) CURSOR_BYTES_PER_PARTITION
-                                    * (request.hasPartition()
-                                            ? 1
-                                            : topic.partitions().size()));
-                    if (tail) {
-                        RecordTail sink = new RecordTail(exchange, call.memory(), cursor, base64);
-                        sink.attach(open(call, request, sink));
-                        exchange.every(KEEP_ALIVE_MS, sink::keepAlive);
-                    } else {
-                        RecordPage sink =
-                                new RecordPage(exchange, call.memory(), cursor, base64, request.getMaxRecords());
-                        open(call, request, sink);
-                        exchange.every(PAGE_TIMEOUT_MS, () -> sink.fail(timedOut()));
-                    }
+                    int partitions =
+                            request.hasPartition() ? 1 : topic.partitions().size();
+                    call.memory().charge((long) CURSOR_BYTES_PER_PARTITION * partitions);
+                    next.accept(topic);
                 });
     }
 
-    static StreamSession open(ApiCall call, ReadRequest.Builder request, ResponseSink<ReadResponse> sink) {
-        StreamSession session = call.backend().consume().read(request.build(), call.caller(), sink);
+    static StreamSession open(
+            ApiCall call,
+            ReadRequest.Builder request,
+            @Nullable Map<Integer, Long> endOffsets,
+            ResponseSink<ReadResponse> sink) {
+        StreamSession session = call.backend().consume().read(request.build(), endOffsets, call.caller(), sink);
         call.exchange().onFinished(session::cancel);
         return session;
     }
@@ -113,8 +154,25 @@ final class ReadRoute {
         String lastEventId = call.exchange().headers().get("Last-Event-ID", "");
         String text = lastEventId.isEmpty() ? call.parameters().get("cursor") : lastEventId;
         if (text == null) {
-            return new Cursor(topic, request.hasPartition() ? request.getPartition() : Cursor.ALL_PARTITIONS);
+            return newCursor(request, topic);
         }
+        Cursor cursor = decode(text, request, topic);
+        // Partitions that were added since the cursor was issued are read from their start.
+        request.setPosition(Position.POSITION_EARLIEST).putAllOffsets(cursor.offsets());
+        return cursor;
+    }
+
+    static Cursor newCursor(ReadRequest.Builder request, TopicId topic) {
+        return new Cursor(topic, request.hasPartition() ? request.getPartition() : Cursor.ALL_PARTITIONS);
+    }
+
+    static @Nullable Cursor endCursor(ApiCall call, ReadRequest.Builder request, TopicId topic) {
+        String text = call.parameters().get("end_cursor");
+        return text == null ? null : decode(text, request, topic);
+    }
+
+    /** Limits the request to the cursor's partition, if it has one. */
+    private static Cursor decode(String text, ReadRequest.Builder request, TopicId topic) {
         Cursor cursor = Cursor.decode(text, topic);
         if (request.hasPartition() && request.getPartition() != cursor.partition()) {
             throw HttpException.invalid(
@@ -125,8 +183,6 @@ final class ReadRoute {
         if (cursor.partition() != Cursor.ALL_PARTITIONS) {
             request.setPartition(cursor.partition());
         }
-        // Partitions that were added since the cursor was issued are read from their start.
-        request.setPosition(Position.POSITION_EARLIEST).putAllOffsets(cursor.offsets());
         return cursor;
     }
 }

@@ -10,6 +10,7 @@ import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Collects a read into one JSON response. Thread-safe. */
 final class RecordPage implements ResponseSink<ReadResponse> {
@@ -22,11 +23,19 @@ final class RecordPage implements ResponseSink<ReadResponse> {
     private final CallMemory memory;
     private final Cursor cursor;
     private final boolean base64;
+    private final @Nullable RecordSearch search;
     private long remainingRecords;
     private ByteString records = ByteString.EMPTY;
     private boolean done;
 
-    RecordPage(Exchange exchange, CallMemory memory, Cursor cursor, boolean base64, long maxRecords) {
+    RecordPage(
+            Exchange exchange,
+            CallMemory memory,
+            Cursor cursor,
+            boolean base64,
+            long maxRecords,
+            @Nullable RecordSearch search) {
+        this.search = search;
         this.exchange = exchange;
         this.memory = memory;
         this.cursor = cursor;
@@ -40,10 +49,11 @@ final class RecordPage implements ResponseSink<ReadResponse> {
     }
 
     @Override
-    public synchronized void send(ReadResponse response) {
+    public synchronized void send(ReadResponse read) {
         if (done) {
             return;
         }
+        ReadResponse response = search == null ? read : search.filter(read, remainingRecords);
         cursor.advance(response.getNextOffsetsMap());
         Optional<LargeRecordJson> large = LargeRecordJson.of(response, base64);
         if (large.isPresent()) {
@@ -57,7 +67,7 @@ final class RecordPage implements ResponseSink<ReadResponse> {
         memory.charge(more.size());
         records = records.concat(more);
         remainingRecords -= response.getRecordsCount();
-        if (records.size() >= FULL_BYTES) {
+        if (records.size() >= FULL_BYTES || remainingRecords == 0 || (search != null && search.isAtLimit())) {
             respond(false);
         }
     }
@@ -65,7 +75,7 @@ final class RecordPage implements ResponseSink<ReadResponse> {
     @Override
     public synchronized void complete() {
         if (!done) {
-            respond(remainingRecords > 0);
+            respond(true);
         }
     }
 
@@ -75,7 +85,7 @@ final class RecordPage implements ResponseSink<ReadResponse> {
         if (done) {
             return;
         }
-        if (records.isEmpty()) {
+        if (records.isEmpty() && (search == null || search.scannedRecords() == 0)) {
             done = true;
             exchange.fail(new HttpException(error));
         } else {
@@ -106,7 +116,9 @@ final class RecordPage implements ResponseSink<ReadResponse> {
     }
 
     private ByteString end(boolean atEnd) {
-        return ByteString.copyFromUtf8("],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + "}\n");
+        String scanned = search == null ? "" : ",\"scanned\":" + search.scannedRecords();
+        return ByteString.copyFromUtf8(
+                "],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + scanned + "}\n");
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.HttpApiConfig;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
@@ -60,6 +62,7 @@ class HttpApiTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
     private static final String ONE_RECORD = "{'records':[{'value':'v'}]}";
+    private static final long RECENT_MS = System.currentTimeMillis() - 60_000;
     private static HttpApiSpec spec;
 
     @BeforeAll
@@ -161,6 +164,131 @@ class HttpApiTest {
         assertThat(traffic.findValuesAsText("broker_id")).containsExactly("2", "3");
         assertThat(traffic.findValues("messages_in")).anyMatch(count -> count.asLong() >= 5);
         assertThat(get(2, "/v1/cluster/log-dirs").findValues("free_bytes")).hasSize(2);
+    }
+
+    @Test
+    void newestRecordsAreFoundAcrossPartitionsBackToTheLogStart() throws Exception {
+        String records = topic("newest", 2);
+        post(
+                200,
+                2,
+                records,
+                IntStream.range(0, 30)
+                        .mapToObj(i -> "{'partition':%d,'timestamp_ms':%d,'value':'%d'}"
+                                .formatted(i % 5 / 4, RECENT_MS + i, i))
+                        .collect(Collectors.joining(",", "{'records':[", "]}")));
+        CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("newest", 0), 4L));
+
+        JsonNode newest = get(3, "/v1/topics/newest/newest?max_records=3");
+        assertThat(newest.get("at_start").asBoolean()).isFalse();
+        post(200, 2, records, ONE_RECORD);
+        assertThat(between(records, newest)).containsExactlyInAnyOrder("27", "28", "29");
+
+        JsonNode older = get(
+                2, "/v1/topics/newest/newest?end_cursor=" + newest.get("cursor").asText());
+        assertThat(older.get("at_start").asBoolean()).isTrue();
+        assertThat(between(records, older))
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.range(4, 27).mapToObj(String::valueOf).toList());
+        assertThat(between(records, get(2, "/v1/topics/newest/newest?partition=1&max_bytes=1")))
+                .hasSize(1);
+        call(400, to(2, "/v1/topics/newest/newest?max_records=10001"));
+    }
+
+    private static List<String> between(String records, JsonNode range) throws Exception {
+        JsonNode page = get(
+                3,
+                records + "?cursor=" + range.get("cursor").asText() + "&end_cursor="
+                        + range.get("end_cursor").asText());
+        assertThat(page.get("at_end").asBoolean()).isTrue();
+        assertThat(values(page)).hasSize(range.get("records").asInt());
+        return values(page);
+    }
+
+    @Test
+    void searchReturnsEachMatchOnceAcrossPages() throws Exception {
+        String records = topic("searched", 1);
+        post(
+                200,
+                2,
+                records,
+                "{'records':[{'key':'A b'},{'value':'-'},{'value':'a a B'},"
+                        + "{'headers':[{'key':'a b'}]},{'value':'ab'}]}");
+
+        JsonNode first = get(3, records + "?contains=a%20b&max_records=2");
+        assertThat(first.findValuesAsText("offset")).containsExactly("0", "2");
+        JsonNode second = get(
+                2,
+                records + "?contains=a%20b&max_records=2&cursor="
+                        + first.get("cursor").asText());
+        assertThat(second.findValuesAsText("offset")).containsExactly("3");
+        assertThat(second.get("scanned").asInt()).isEqualTo(2);
+        assertThat(second.get("at_end").asBoolean()).isTrue();
+
+        call(400, to(2, records + "?contains=" + "x".repeat(1_025)));
+        call(400, to(2, records + "?contains=x").header("Accept", "text/event-stream"));
+    }
+
+    @Test
+    void aTopicIsChangedAndReportsItsSizeAndConsumers() throws Exception {
+        post(200, 2, topic("changed", 1), ONE_RECORD);
+        post(200, 2, "/v1/topics/changed/configs", "{'changes':[{'key':'retention.ms','value':'86400000'}]}");
+        assertThat(get(2, "/v1/topics/changed").at("/configs/retention.ms").asText())
+                .isEqualTo("86400000");
+        post(400, 2, "/v1/topics/changed/partitions", "{'count':2,'topic':'another'}");
+        post(200, 2, "/v1/topics/changed/partitions", "{'count':2}");
+        Await.until(
+                "both leaders report",
+                TIMEOUT,
+                () -> uncheckedGet("/v1/topics/changed/size").get("complete").asBoolean());
+        assertThat(get(2, "/v1/topics/changed/size").findValuesAsText("end_offset"))
+                .containsExactly("1", "0");
+        assertThat(get(2, "/v1/cluster/topic-sizes").findValuesAsText("name")).contains("changed");
+
+        CLUSTER.createOffsetsTopic();
+        post(200, 2, "/v1/groups/leaving/offsets", "{'topic':'changed','offsets':{'0':0}}");
+        post(200, 2, "/v1/groups/working/receive", "{'topics':['changed'],'wait_ms':1000}");
+        JsonNode consumers = get(2, "/v1/topics/changed/consumers");
+        assertThat(consumers.at("/groups/0"))
+                .isEqualTo(json("{'group':'leaving','type':'CONSUMER','members':0,'lag':1}"));
+        assertThat(consumers.findValuesAsText("group")).containsExactly("leaving", "working");
+        call(200, to(3, "/v1/groups/leaving").DELETE());
+        call(404, to(3, "/v1/groups/leaving").DELETE());
+
+        assertThat(get(2, "/v1/share-groups").findValuesAsText("group")).containsExactly("working");
+        assertThat(get(2, "/v1/share-groups/working").get("dead_letter_topic").asText())
+                .isEmpty();
+        JsonNode redrive = post(200, 2, "/v1/share-groups/working/redrive", "{'topic':'changed','dry_run':true}");
+        assertThat(redrive.get("skipped").asInt()).isEqualTo(1);
+    }
+
+    @Test
+    void describesTransactionalIdsTheStoreAndTheCaller() throws Exception {
+        topic("transacted", 1);
+        post(
+                200,
+                2,
+                "/v1/transactions",
+                "{'transactional_id':'a/b','sequence':1,'topics':[{'topic':'transacted','records':[{}]}]}");
+        assertThat(get(3, "/v1/transactional-ids").findValuesAsText("transactional_id"))
+                .containsExactly("a/b");
+        assertThat(get(3, "/v1/transactional-ids/a%2Fb").get("state").asText()).endsWith("Commit");
+        JsonNode abort = call(200, to(3, "/v1/transactional-ids/a%2Fb/abort").POST(BodyPublishers.noBody()));
+        assertThat(abort.get("aborted").asBoolean()).isFalse();
+        call(404, to(3, "/v1/transactional-ids/unknown"));
+
+        assertThat(get(2, "/v1/kv/store").get("keys").asInt()).isZero();
+        assertThat(get(2, "/v1/cluster/reassignments").get("reassignments")).isEmpty();
+        assertThat(get(2, "/v1/users").get("credentials")).isEmpty();
+        assertThat(get(2, "/v1/principal").get("principal").asText()).isEqualTo("User:ANONYMOUS");
+    }
+
+    private static JsonNode uncheckedGet(String path) {
+        try {
+            return get(2, path);
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
     }
 
     @Test

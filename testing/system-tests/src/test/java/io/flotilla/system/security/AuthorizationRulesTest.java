@@ -157,8 +157,22 @@ class AuthorizationRulesTest {
             """);
 
     private static final Map<String, Rule> HTTP = table("""
-            public: GET /health/live, GET /health/ready, GET /health/safe-to-stop
-            authenticated: GET /v1/openapi.yaml, GET /v1/cluster, GET /, GET /console/{file}
+            public: GET /health/live, GET /health/ready, GET /health/safe-to-stop, GET /, GET /console/{file}
+            authenticated: GET /v1/openapi.yaml, GET /v1/cluster, GET /v1/principal
+            topic.ALTER: POST /v1/topics/{topic}/partitions
+            topic.ALTER_CONFIGS: POST /v1/topics/{topic}/configs
+            topic.READ: GET /v1/topics/{topic}/newest
+            topic.DESCRIBE: GET /v1/topics/{topic}/consumers
+            topic.DESCRIBE cluster.DESCRIBE: GET /v1/topics/{topic}/size
+            cluster.DESCRIBE: GET /v1/cluster/topic-sizes, GET /v1/cluster/reassignments, GET /v1/users, GET /v1/acls
+            group.DELETE: DELETE /v1/groups/{group}
+            group.DESCRIBE: GET /v1/share-groups/{group}
+            group.READ topic.READ: POST /v1/share-groups/{group}/redrive
+            cluster.DESCRIBE shows=subject-share: GET /v1/share-groups
+            id.DESCRIBE shows=subject: GET /v1/transactional-ids
+            id.DESCRIBE: GET /v1/transactional-ids/{id}
+            id.WRITE: POST /v1/transactional-ids/{id}/abort
+            key.READ: GET /v1/kv/store
             topic.CREATE: POST /v1/topics
             topic.DELETE: DELETE /v1/topics/{topic}
             topic.DESCRIBE_CONFIGS: GET /v1/topics/{topic}/configs
@@ -357,6 +371,7 @@ class AuthorizationRulesTest {
         String[] request = route.split(" ", 2);
         String path = request[1]
                 .replace("{topic}", NAME)
+                .replace("{id}", NAME)
                 .replace("{group}", group)
                 .replace("{file}", "main.js")
                 .replaceFirst("/entry$", "/entry?key=" + NAME);
@@ -365,6 +380,9 @@ class AuthorizationRulesTest {
             case "POST /v1/topics/{topic}/records" -> "{'records':[{'value':'v'}]}";
             case "POST /v1/transactions" ->
                 "{'transactional_id':'subject','sequence':1,'topics':[{'topic':'subject','records':[{'value':'v'}]}]}";
+            case "POST /v1/topics/{topic}/partitions" -> "{'count':1}";
+            case "POST /v1/topics/{topic}/configs" -> "{'changes':[{'key':'retention.ms'}]}";
+            case "POST /v1/share-groups/{group}/redrive" -> "{'topic':'subject'}";
             case "PUT /v1/kv/entry" -> "{'value':'v'}";
             case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
             case "POST /v1/groups/{group}/receive" -> "{'topics':['subject']}";
@@ -376,6 +394,8 @@ class AuthorizationRulesTest {
                 || Stream.of(
                                 "not safe to stop",
                                 "TOPIC_ALREADY_EXISTS",
+                                "INVALID_PARTITIONS",
+                                "GROUP_ID_NOT_FOUND",
                                 "COORDINATOR_LOAD_IN_PROGRESS",
                                 "the receipt is malformed",
                                 "key 'subject' does not exist")

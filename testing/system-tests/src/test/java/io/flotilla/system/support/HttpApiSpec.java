@@ -66,7 +66,7 @@ public final class HttpApiSpec {
     }
 
     private String operation(String method, String path) {
-        String template = path.replaceFirst("^/v1/(topic|group)s/[^/]+", "/v1/$1s/{$1}");
+        String template = path.replaceFirst("^(/v1/(?:share-|transactional-)?(topic|group|id)s)/[^/]+", "$1/{$2}");
         return "/paths/" + template.replace("/", "~1") + "/" + method.toLowerCase(Locale.ROOT);
     }
 

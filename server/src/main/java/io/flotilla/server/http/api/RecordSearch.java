@@ -1,0 +1,105 @@
+package io.flotilla.server.http.api;
+
+import com.google.common.base.Ascii;
+import com.google.common.collect.Iterators;
+import com.google.protobuf.ByteString;
+import io.flotilla.gateway.consume.EncodedRecord;
+import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.ReadResponse;
+import io.flotilla.server.http.HttpException;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the records whose key, value or a header contains a text, ignoring the case of ASCII letters. Matching takes
+ * linear time (Knuth-Morris-Pratt), because it runs on a loop that other streams share. Not thread-safe.
+ */
+final class RecordSearch {
+    private static final int TEXT_BYTES_MAX = 1_024;
+    private static final int SCANNED_RECORDS_MAX = 100_000;
+    private static final long SCANNED_BYTES_MAX = 32 << 20;
+
+    private final byte[] text;
+
+    /** For each length of a partial match, the length of its longest proper prefix that is also its suffix. */
+    private final int[] fallback;
+
+    private final IntConsumer onScannedBytes;
+    private long scannedRecords;
+    private long scannedBytes;
+
+    RecordSearch(String wanted, IntConsumer onScannedBytes) {
+        this.text = ByteString.copyFromUtf8(Ascii.toLowerCase(wanted)).toByteArray();
+        if (text.length == 0 || text.length > TEXT_BYTES_MAX) {
+            throw HttpException.invalid(
+                    400, "query parameter contains has " + text.length + " bytes; use 1 to " + TEXT_BYTES_MAX);
+        }
+        this.onScannedBytes = onScannedBytes;
+        this.fallback = new int[text.length + 1];
+        for (int length = 2; length <= text.length; length++) {
+            fallback[length] = extend(fallback[length - 1], text[length - 1]);
+        }
+    }
+
+    /** The response with only its matches. It ends after {@code matchesMax} of them, and so do its next offsets. */
+    ReadResponse filter(ReadResponse response, long matchesMax) {
+        scannedBytes += response.getSerializedSize();
+        onScannedBytes.accept(response.getSerializedSize());
+        ReadResponse.Builder matches = ReadResponse.newBuilder();
+        for (ConsumedRecord record : response.getRecordsList()) {
+            if (matches.getRecordsCount() == matchesMax) {
+                return matches.build();
+            }
+            scannedRecords++;
+            matches.putNextOffsets(record.getPartition(), record.getOffset() + 1);
+            if (matches(record)) {
+                matches.addRecords(record);
+            }
+        }
+        EncodedRecord.in(response).ifPresent(record -> {
+            scannedRecords++;
+            if (matches(record.fields())
+                    || Iterators.any(record.headers(), header -> contains(header.key()) || contains(header.value()))) {
+                matches.setUnknownFields(response.getUnknownFields());
+            }
+        });
+        return matches.putAllNextOffsets(response.getNextOffsetsMap()).build();
+    }
+
+    long scannedRecords() {
+        return scannedRecords;
+    }
+
+    /** Whether the page must end, so that one request does a bounded amount of work. */
+    boolean isAtLimit() {
+        return scannedRecords >= SCANNED_RECORDS_MAX || scannedBytes >= SCANNED_BYTES_MAX;
+    }
+
+    private boolean matches(ConsumedRecord record) {
+        return contains(record.getKey())
+                || contains(record.getValue())
+                || record.getHeadersList().stream()
+                        .anyMatch(header -> contains(header.getKeyBytes()) || contains(header.getValue()));
+    }
+
+    private boolean contains(@Nullable ByteString bytes) {
+        if (bytes == null) {
+            return false;
+        }
+        int matched = 0;
+        for (var all = bytes.iterator(); all.hasNext() && matched < text.length; ) {
+            byte next = all.nextByte();
+            matched = extend(matched, next >= 'A' && next <= 'Z' ? (byte) (next + 'a' - 'A') : next);
+        }
+        return matched == text.length;
+    }
+
+    /** The length of the partial match after one more byte. */
+    private int extend(int matched, byte next) {
+        int length = matched;
+        while (length > 0 && text[length] != next) {
+            length = fallback[length];
+        }
+        return text[length] == next ? length + 1 : 0;
+    }
+}
