@@ -5,7 +5,7 @@
 #
 #   --lint   only lint and type-check, which needs no build
 #
-# Run it after a build. It needs Node.js 20.11 or later, and installs Chromium and Prometheus as root on Debian.
+# Run it after a build. It needs Node.js 20.11 or later, and installs Chromium, protoc and Prometheus as root on Debian.
 # Screenshots are in target/console.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -25,5 +25,6 @@ if $lint_only; then exit 0; fi
 
 require_build
 command -v chromium >/dev/null || ensure_debian_packages chromium
+command -v protoc >/dev/null || ensure_debian_packages protobuf-compiler
 command -v prometheus >/dev/null || ensure_debian_packages prometheus
 node --test --test-concurrency=1 --test-reporter=spec "$tests"/*.test.js

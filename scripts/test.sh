@@ -9,7 +9,7 @@
 # The full suite adds the slow tests, all multi-process tests, the examples, the web console, the container tests and the simulator.
 # It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
-#   --all            everything: the full suite with every scenario and mutant, 300 seeds, --kafka, --packages and the quickstart
+#   --all            everything: the full suite with every scenario and mutant, 360 seeds, --kafka, --packages and the quickstart
 #   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 12; default: from the commit hash)
 #   --list           with --share, print what the share holds and run nothing
 #   --fast           leave out the smoke tests; overrides the options that select the full suite

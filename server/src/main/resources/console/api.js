@@ -1,4 +1,5 @@
 // Calls the HTTP API. The types name the fields of openapi.yaml that the console uses.
+import { logIn, loginHeaders } from "./login.js";
 
 /** @typedef {{reason: string, message: string}} Failure */
 /** @typedef {{id: number, endpoint: string, rack: string, fenced: boolean, shutting_down: boolean, cordoned: boolean}} Broker */
@@ -16,13 +17,18 @@ const TIMEOUT_MS = 35_000;
 
 /** An error response. */
 export class ApiError extends Error {
-  /** @param {{error: Failure}} body which may also hold a partial result */
-  constructor(body) {
-    super(`${body.error.reason}: ${body.error.message}`);
-    this.reason = body.error.reason;
+  /** @param {{error: Failure}} body which may also hold a partial result @param {number} status */
+  constructor(body, status) {
+    const { reason, message } = body.error;
+    super(reason === "NETWORK_EXCEPTION" ? "A broker that this needs is down or unreachable." : `${reason}: ${message}`);
+    this.reason = reason;
     this.body = body;
+    this.status = status;
   }
 }
+
+/** Whether an ACL refused the request. @param {unknown} error */
+export const isDenial = (error) => error instanceof ApiError && error.reason.endsWith("_AUTHORIZATION_FAILED");
 
 /**
  * Relative to the page, so that a proxy may add a prefix.
@@ -31,29 +37,61 @@ export class ApiError extends Error {
  */
 export function url(path, query = {}) {
   const target = new URL(`v1/${path.map(encodeURIComponent).join("/")}`, location.origin + location.pathname);
-  target.search = new URLSearchParams(query).toString();
+  target.search = new URLSearchParams(query).toString().replaceAll("+", "%20"); // the broker reads + as a plus sign
   return target;
 }
 
 /**
- * @param {"GET" | "POST" | "DELETE"} method
+ * Sends a request with the user's credentials. If the broker asks for a login, repeats it afterwards.
+ * @param {URL} target
+ * @param {RequestInit} init
+ * @param {number} [timeoutMs] for each attempt
+ * @returns {Promise<Response>}
+ */
+export async function send(target, init, timeoutMs) {
+  const signals = [init.signal, timeoutMs && AbortSignal.timeout(timeoutMs)].filter((signal) => signal instanceof AbortSignal);
+  const response = await fetch(target, { ...init, headers: { ...init.headers, ...loginHeaders() }, signal: AbortSignal.any(signals) });
+  const schemes = response.headers.get("WWW-Authenticate");
+  if (response.status !== 401 || !schemes) return response;
+  await logIn(schemes, async (headers) => {
+    const verified = await fetch(url(["principal"]), { headers });
+    if (!verified.ok) throw new Error(`Login failed: ${(await verified.json()).error.message.replace(/^authentication failed: /, "")}`);
+  });
+  return send(target, init, timeoutMs);
+}
+
+/**
+ * @param {"GET" | "POST" | "PUT" | "DELETE"} method
  * @param {URL} target
  * @param {object} [body]
+ * @param {AbortSignal} [signal]
  * @returns {Promise<any>}
  */
-export async function request(method, target, body) {
+export async function request(method, target, body, signal) {
   let json;
   let response;
   try {
-    response = await fetch(target, { method, body: JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT_MS) });
+    response = await send(target, { method, body: JSON.stringify(body), signal }, TIMEOUT_MS);
     json = await response.json();
   } catch (cause) {
     const outcome = method === "GET" ? "" : " The request may have been applied.";
     throw new Error(`${location.host} is not responding.${outcome} If it is down, open another broker's console.`, { cause });
   }
-  if (!response.ok) throw new ApiError(json);
+  if (!response.ok) throw new ApiError(json, response.status);
   return json;
 }
 
-/** @param {string[]} path @param {Record<string, string>} [query] */
-export const get = (path, query) => request("GET", url(path, query));
+/** @param {string[]} path @param {Record<string, string>} [query] @param {AbortSignal} [signal] */
+export const get = (path, query, signal) => request("GET", url(path, query), undefined, signal);
+
+/**
+ * Gets a listing. If a coordinator is down, the result has its `error` and the other coordinators' entries.
+ * @param {string[]} path
+ * @param {string} entries the field that holds them
+ * @param {Record<string, string>} [query]
+ */
+export const getPartial = (path, entries, query) =>
+  get(path, query).catch((error) => {
+    if (error instanceof ApiError && entries in error.body) return error.body;
+    throw error;
+  });

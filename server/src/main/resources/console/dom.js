@@ -58,18 +58,19 @@ export const button = (text, onclick, className = "") => h("button", { type: "bu
 export const select = (labels) =>
   h("select", {}, ...Object.entries(labels).map(([value, label]) => h("option", { value }, label)));
 
-/** @param {"topics" | "groups"} section @param {string} name */
+/** @param {"topics" | "groups" | "queues"} section @param {string} name */
 export const href = (section, name, tab = "") => `#/${section}/${encodeURIComponent(name)}${tab && `/${tab}`}`;
 
-/** @param {"topics" | "groups"} section @param {string} name */
+/** @param {"topics" | "groups" | "queues"} section @param {string} name */
 export const link = (section, name) => h("a", { href: href(section, name) }, name);
 
 /** An error message that is hidden while there is none. */
 export class Alert {
   element = h("p", { className: "notice bad", role: "alert", hidden: true });
 
-  /** @param {unknown} error null to hide it */
-  show(error) {
+  /** @param {unknown} error null to hide it @param {Tone} tone */
+  show(error, tone = "bad") {
+    this.element.className = `notice ${tone}`;
     this.element.hidden = !error;
     this.element.textContent = error instanceof Error ? error.message : String(error ?? "");
   }
@@ -103,4 +104,57 @@ export function dialog(title, content, action) {
   document.querySelector("main")?.append(modal);
   modal.showModal();
   return confirm;
+}
+
+/**
+ * Opens a form that applies a plan only after showing it. Any edit discards the plan.
+ * @template Plan
+ * @param {string} title
+ * @param {Child[]} content
+ * @param {{preview: () => Promise<Plan>, show: (plan: Plan | undefined) => void, apply: (plan: Plan) => Promise<unknown>}} steps
+ */
+export function previewDialog(title, content, steps) {
+  /** @type {Plan | undefined} */
+  let plan;
+  let edits = 0;
+  // A button of its own, so that a double click or a repeated Enter only previews.
+  const apply = h("button", { className: "primary" }, "Apply");
+  /** @param {Plan | undefined} next */
+  function show(next) {
+    plan = next;
+    apply.disabled = plan === undefined;
+    steps.show(plan);
+  }
+  const preview = dialog(title, content, {
+    label: "Preview",
+    className: "",
+    async submit(submitter) {
+      apply.disabled = true;
+      if (submitter === apply && plan !== undefined) return steps.apply(plan).finally(() => show(plan));
+      const editsBefore = edits;
+      const next = await steps.preview();
+      if (edits === editsBefore) show(next);
+      return false;
+    },
+  });
+  preview.after(apply);
+  preview.form?.addEventListener("input", () => (edits++, show(undefined)));
+  show(undefined);
+}
+
+/**
+ * Opens a form that deletes something once its name is typed.
+ * @param {string} kind @param {string} name @param {string} loss what is deleted with it @param {() => Promise<unknown>} remove
+ */
+export function confirmByName(kind, name, loss, remove) {
+  const typed = h("input", { autocomplete: "off", autocapitalize: "off" });
+  const warning = h("p", {}, "This permanently deletes ", h("b", {}, name), ` and ${loss}.`);
+  dialog(`Delete ${kind}`, [warning, field(`Type the ${kind}'s name to confirm`, typed)], {
+    label: "Delete",
+    className: "danger",
+    async submit() {
+      if (typed.value !== name) throw new Error("The name does not match; nothing was deleted.");
+      await remove();
+    },
+  });
 }

@@ -3,6 +3,12 @@
 /** @param {number} value */
 export const count = (value) => value.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 });
 
+/** @param {number | undefined} value */
+export const known = (value) => (value === undefined ? "unknown" : count(value));
+
+/** Undefined if a value is. @param {(number | undefined)[]} values */
+export const total = (values) => values.reduce((sum, value) => (sum === undefined || value === undefined ? undefined : sum + value), 0);
+
 /** @param {number} value */
 export const compact = (value) => value.toLocaleString("en", { notation: "compact", maximumSignificantDigits: 3 });
 

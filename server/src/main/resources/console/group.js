@@ -1,8 +1,8 @@
-import { get } from "./api.js";
+import { get, request, url } from "./api.js";
 import { Chart } from "./chart.js";
-import { button, card, div, fill, link, stat } from "./dom.js";
-import { compact, duration } from "./format.js";
-import { known, stateBadge, totalLag } from "./groups.js";
+import { button, card, confirmByName, div, fill, link, stat } from "./dom.js";
+import { compact, duration, known } from "./format.js";
+import { stateBadge, totalLag } from "./groups.js";
 import { resetOffsets } from "./reset.js";
 import { Table } from "./table.js";
 
@@ -38,7 +38,7 @@ export function showGroup(page, name) {
     ],
     "The group has committed no offsets.",
   );
-  page.start(name, button("Reset offsets", () => latest && resetOffsets(latest)));
+  page.start(name, button("Reset offsets", () => latest && resetOffsets(latest)), button("Delete group", () => remove(name), "danger"));
   page.add(stats, div("columns", card("Lag", chart.element), card("Members", members.element)), card("Offsets", offsets.element));
   page.poll(async () => {
     /** @type {Group} */
@@ -55,6 +55,14 @@ export function showGroup(page, name) {
     if (lag !== undefined) chart.add([lag]);
     members.show(group.members);
     offsets.show(group.offsets);
+  });
+}
+
+/** @param {string} name */
+function remove(name) {
+  confirmByName("group", name, "its committed offsets", async () => {
+    await request("DELETE", url(["groups", name]));
+    location.hash = "#/groups";
   });
 }
 

@@ -1,10 +1,28 @@
 // Shows the page that the URL's fragment names.
+import { get } from "./api.js";
+import { button, fill, h } from "./dom.js";
 import { showGroup } from "./group.js";
 import { showGroups } from "./groups.js";
+import { showKeys } from "./keys.js";
+import { isLoggedIn, logOut } from "./login.js";
 import { showOverview } from "./overview.js";
 import { Page } from "./page.js";
+import { showQueue, showQueues } from "./queues.js";
+import { showSecurity } from "./security.js";
 import { showTopic } from "./topic.js";
 import { showTopics } from "./topics.js";
+import { showTransactions } from "./transactions.js";
+
+/** @type {Map<string, [list: (page: Page) => void, item?: (page: Page, name: string, tab: string) => void]>} */
+const SECTIONS = new Map([
+  ["", [showOverview]],
+  ["topics", [showTopics, showTopic]],
+  ["groups", [showGroups, showGroup]],
+  ["queues", [showQueues, showQueue]],
+  ["transactions", [showTransactions]],
+  ["keys", [showKeys]],
+  ["security", [showSecurity]],
+]);
 
 let page = new Page();
 
@@ -17,11 +35,9 @@ function navigate() {
     item.ariaCurrent = item.getAttribute("data-section") === section ? "page" : null;
   }
   try {
-    if (section === "") showOverview(page);
-    else if (section === "topics" && name) showTopic(page, decodeURIComponent(name), tab);
-    else if (section === "topics") showTopics(page);
-    else if (section === "groups" && name) showGroup(page, decodeURIComponent(name));
-    else if (section === "groups") showGroups(page);
+    const [list, item] = SECTIONS.get(section) ?? [];
+    if (name && item) item(page, decodeURIComponent(name), tab);
+    else if (list) list(page);
     else page.start("Page not found");
   } catch (error) {
     page.start("Page not found");
@@ -29,5 +45,16 @@ function navigate() {
   }
 }
 
+async function showUser() {
+  const { principal } = await get(["principal"]);
+  const user = document.querySelector("#user");
+  if (user && principal !== "User:ANONYMOUS") {
+    fill(user, h("span", {}, principal.replace(/^User:/, "")), isLoggedIn() && button("Log out", logOut, "link"));
+  }
+}
+
+// The login comes first, so that only one request is refused. The page reports any other failure.
+await showUser().catch(() => {});
+addEventListener("login", () => showUser().catch(() => {}));
 addEventListener("hashchange", navigate);
 navigate();

@@ -2,6 +2,7 @@ import { get } from "./api.js";
 import { Chart } from "./chart.js";
 import { Alert, badge, card, div, fill, h, muted, stat } from "./dom.js";
 import { bytes, compact, count, plural } from "./format.js";
+import { reassignments } from "./reassignments.js";
 import { Table } from "./table.js";
 
 /** @import {Broker, Cluster, Failure, ListedTopic, Voter} from "./api.js" */
@@ -24,18 +25,18 @@ export function showOverview(page) {
     ],
     "No broker has registered.",
   );
-  /** @type {Table<Voter & {active: boolean}>} */
+  /** @type {Table<Voter & {active: boolean, down: boolean}>} */
   const voters = new Table(
     [
       ["ID", (voter) => voter.node_id],
       ["Address", (voter) => voter.endpoint],
-      ["Role", (voter) => (voter.active ? badge("good", "active controller") : badge(voter.lag ? "warn" : "muted", voter.lag ? "follower, behind" : "follower"))],
+      ["Role", voterRole],
       ["Lag, entries", (voter) => count(voter.lag), "number"],
     ],
     "",
   );
   page.start("Overview", id);
-  page.add(health, stats, throughput(page));
+  page.add(health, stats, reassignments(page), throughput(page));
   page.add(div("columns", card("Brokers", brokers.element), card("Metadata quorum", voters.element)), disks(page));
   page.poll(async () => {
     health.hidden = !page.alert.element.hidden;
@@ -44,19 +45,30 @@ export function showOverview(page) {
     id.textContent = `Cluster ${cluster.cluster_id}`;
     summarize(cluster, topics, health, stats);
     brokers.show(cluster.brokers);
-    voters.empty = cluster.quorum_error?.message ?? "";
+    voters.empty = isLeaderless(cluster) ? "No controller responds. Most of them are down or unreachable." : "Seeing the quorum needs Describe on the cluster.";
     voters.show(
       (cluster.quorum?.voters ?? []).map((voter) => ({
         ...voter,
         active: voter.node_id === cluster.quorum?.leader_id,
+        down: cluster.brokers.some((broker) => broker.id === voter.node_id && broker.fenced),
       })),
     );
   });
 }
 
+/** @param {Cluster} cluster */
+const isLeaderless = ({ quorum_error: error }) => error !== undefined && error.reason !== "CLUSTER_AUTHORIZATION_FAILED";
+
+/** @param {Voter & {active: boolean, down: boolean}} voter */
+function voterRole({ active, down, lag }) {
+  if (active) return badge("good", "active controller");
+  if (lag) return down ? badge("bad", "down") : badge("warn", "follower, behind");
+  return badge("muted", "follower");
+}
+
 /** @param {Broker} broker */
 function brokerState(broker) {
-  if (broker.fenced) return badge("bad", "fenced");
+  if (broker.fenced) return badge("bad", "down");
   if (broker.shutting_down) return badge("warn", "stopping");
   return badge("good", broker.cordoned ? "serving, cordoned" : "serving");
 }
@@ -68,7 +80,7 @@ function summarize(cluster, topics, health, stats) {
   const offline = sum((topic) => topic.offline_partitions);
   const under = sum((topic) => topic.under_replicated_partitions);
   const fenced = cluster.brokers.filter((broker) => broker.fenced).length;
-  const leaderless = cluster.quorum_error && cluster.quorum_error.reason !== "CLUSTER_AUTHORIZATION_FAILED";
+  const leaderless = isLeaderless(cluster);
   const problems = [
     leaderless && "no active controller",
     offline > 0 && `${plural(offline, "partition")} offline`,
@@ -121,12 +133,12 @@ function throughput(page) {
 /** @param {Page} page */
 function disks(page) {
   const alert = new Alert();
-  /** @type {Table<{broker: number, dir?: LogDir, error?: Failure}>} */
+  /** @type {Table<{broker: number, dir?: LogDir}>} */
   const table = new Table(
     [
       ["Broker", (row) => row.broker],
-      ["Log directory", ({ dir, error }) => dir?.path ?? muted(error?.message)],
-      ["State", ({ dir }) => (!dir ? badge("warn", "unreachable") : dir.failure ? h("span", { className: "bad" }, dir.failure) : badge("good", "online"))],
+      ["Log directory", ({ dir }) => dir?.path ?? muted("The broker does not respond.")],
+      ["State", ({ dir }) => (!dir ? badge("bad", "down") : dir.failure ? h("span", { className: "bad" }, dir.failure) : badge("good", "online"))],
       ["Logs", ({ dir }) => dir && bytes(dir.log_bytes), "number"],
       ["Free", ({ dir }) => dir && dir.free_bytes >= 0 && bytes(dir.free_bytes), "number"],
     ],
@@ -137,7 +149,7 @@ function disks(page) {
     const { brokers } = await get(["cluster", "log-dirs"]);
     table.show(
       brokers.flatMap(({ broker_id: broker, dirs, error }) =>
-        (error ? [undefined] : dirs).map((dir) => ({ broker, dir, error })),
+        (error ? [undefined] : dirs).map((dir) => ({ broker, dir })),
       ),
     );
   }, alert);

@@ -1,4 +1,4 @@
-import { ApiError } from "./api.js";
+import { isDenial } from "./api.js";
 import { Alert, div, h } from "./dom.js";
 
 const POLL_MS = 2000;
@@ -6,6 +6,9 @@ const POLL_MS = 2000;
 /** What one URL shows. Its polling and streams end when the user navigates away. */
 export class Page {
   #abort = new AbortController();
+  #refreshes = 0;
+  /** @type {Set<() => void>} */
+  #paused = new Set();
   signal = this.#abort.signal;
   alert = new Alert();
   element = div("stack");
@@ -26,16 +29,32 @@ export class Page {
    * @param {() => Promise<unknown>} load
    * @param {Alert} alert shows why the last load failed
    */
-  async poll(load, alert = this.alert) {
+  async poll(load, alert = this.alert, intervalMs = POLL_MS) {
     for (let first = true; !this.signal.aborted; first = false) {
+      const refreshes = this.#refreshes;
       try {
         if (first || !document.hidden) await load().then(() => alert.show(null));
       } catch (error) {
-        alert.show(error);
-        if (error instanceof ApiError && error.reason.endsWith("_AUTHORIZATION_FAILED")) return;
+        alert.show(error, isDenial(error) ? "muted" : "bad");
+        if (isDenial(error)) return;
       }
-      await new Promise((resume) => setTimeout(resume, POLL_MS));
+      if (refreshes === this.#refreshes) await this.#pause(intervalMs);
     }
+  }
+
+  /** Makes every poll load again at once. */
+  refresh() {
+    this.#refreshes++;
+    this.#paused.forEach((resume) => resume());
+  }
+
+  /** @param {number} ms @returns {Promise<void>} */
+  #pause(ms) {
+    return new Promise((resolve) => {
+      const resume = () => (this.#paused.delete(resume), resolve());
+      this.#paused.add(resume);
+      setTimeout(resume, ms);
+    });
   }
 
   close() {

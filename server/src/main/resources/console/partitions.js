@@ -1,18 +1,25 @@
-import { get } from "./api.js";
-import { Alert, badge, button, card, dialog, div, fill, h, muted, stat } from "./dom.js";
-import { count, time, words } from "./format.js";
+import { get, isDenial, request, url } from "./api.js";
+import { Alert, badge, button, card, dialog, div, field, fill, h, muted, stat } from "./dom.js";
+import { bytes, count, time, words } from "./format.js";
 import { Table } from "./table.js";
+import { sizeText } from "./topics.js";
 
-/** @import {Partition, Topic} from "./api.js" */
-/** @typedef {Partition & {tone: import("./dom.js").Tone, state: string}} Row */
+/** @import {Offsets, Partition, Topic} from "./api.js" */
+/** @typedef {Partition & {tone: import("./dom.js").Tone, state: string, log?: Log}} Row */
+/** @typedef {{partition: number, start_offset: number, end_offset: number, size_bytes?: number}} Log */
+/** @typedef {import("./topics.js").TopicSize & {partitions: Log[]}} Size */
 
 const DENSE_PARTITIONS = 500;
+const SIZE_POLL_MS = 5000;
 
 /** @param {import("./page.js").Page} page @param {string} name */
 export function showPartitions(page, name) {
   /** @type {Row[]} */
   let rows = [];
-  let loaded = "";
+  /** @type {Topic | undefined} */
+  let topic;
+  /** @type {Size | undefined} */
+  let size;
   const stats = div("stats");
   const map = div("map");
   /** @type {Table<Row>} */
@@ -21,13 +28,16 @@ export function showPartitions(page, name) {
       ["Partition", (row) => row.index],
       ["Replicas, by broker", (row) => div("", ...row.replicas.map((id) => replica(row, id)))],
       ["State", (row) => badge(row.tone, row.state)],
+      ["Start offset", ({ log }) => log?.start_offset ?? "–", "number"],
+      ["End offset", ({ log }) => log?.end_offset ?? "–", "number"],
+      ["Records", ({ log }) => (log ? count(log.end_offset - log.start_offset) : "–"), "number"],
+      ["Size", ({ log }) => (log?.size_bytes === undefined ? "–" : bytes(log.size_bytes)), "number"],
       ["Leader epoch", (row) => row.leader_epoch, "number"],
       ["", (row) => button(row.tone === "good" ? "History" : "Why?", () => explain(name, row.index), "link"), "number"],
     ],
     "Every partition is healthy.",
   );
   const unhealthy = h("input", { type: "checkbox", onchange: () => show() });
-  const show = () => table.show(rows.filter((row) => !unhealthy.checked || row.tone !== "good"));
   map.onclick = ({ target }) => {
     const index = [...map.children].findIndex((cell) => cell === target);
     if (index >= 0) explain(name, index);
@@ -39,25 +49,72 @@ export function showPartitions(page, name) {
     ),
   );
   const filter = h("label", { className: "check" }, unhealthy, "Only unhealthy");
-  page.add(stats, card("Health by partition", muted("One square per partition; click it for the reason."), map), card("", div("row spread", legend, filter), table.element));
-  page.poll(async () => {
-    /** @type {Topic} */
-    const topic = await get(["topics", name]);
-    if (loaded === JSON.stringify(topic)) return;
-    loaded = JSON.stringify(topic);
-    rows = topic.partitions.map((partition) => ({ ...partition, ...classify(partition, topic) }));
+  const add = button("Add partitions", () => topic && addPartitions(page, topic));
+  const health = card("Health by partition", muted("One square per partition; click it for the reason."), map);
+  page.add(stats, health, card("", div("row spread", legend, div("row centered", filter, add)), table.element));
+
+  function show() {
+    if (!topic) return;
     const bad = rows.filter((row) => row.tone !== "good").length;
+    const replicationFactor = rows[0].replicas.length;
     fill(
       stats,
+      stat("Records", sizeText(size, ({ records }) => count(records))),
+      stat("Size", sizeText(size, ({ size_bytes: value }) => (value < 0 ? "–" : bytes(value)))),
       stat("Partitions", count(rows.length)),
       stat("Unhealthy", count(bad), bad ? "warn" : ""),
-      stat("Replication factor", rows[0].replicas.length),
-      stat("Minimum ISR", Math.min(topic.min_insync_replicas, rows[0].replicas.length)),
+      stat("Minimum in sync", `${Math.min(topic.min_insync_replicas, replicationFactor)} of ${replicationFactor}`),
       stat("Durability", words(topic.durability)),
     );
+    const logs = new Map(size?.partitions.map((log) => [log.partition, log]));
+    table.show(rows.filter((row) => !unhealthy.checked || row.tone !== "good").map((row) => ({ ...row, log: logs.get(row.index) })));
+  }
+
+  page.poll(async () => {
+    /** @type {Topic} */
+    const latest = await get(["topics", name]);
+    if (JSON.stringify(latest) === JSON.stringify(topic)) return;
+    topic = latest;
+    rows = latest.partitions.map((partition) => ({ ...partition, ...classify(partition, latest) }));
     map.classList.toggle("dense", rows.length > DENSE_PARTITIONS);
     fill(map, ...rows.map((row) => h("span", { className: row.tone, title: `Partition ${row.index}: ${row.state}` })));
     show();
+  });
+  let sizeDenied = false;
+  page.poll(
+    async () => {
+      try {
+        size = sizeDenied ? await sizeFromOffsets(name) : await get(["topics", name, "size"]);
+      } catch (error) {
+        if (sizeDenied || !isDenial(error)) throw error;
+        sizeDenied = true;
+        page.refresh();
+      }
+      show();
+    },
+    new Alert(),
+    SIZE_POLL_MS,
+  );
+}
+
+/** For a user who may read the topic, but not describe the cluster. @param {string} name @returns {Promise<Size>} */
+async function sizeFromOffsets(name) {
+  /** @type {Offsets} */
+  const starts = await get(["topics", name, "offsets"]);
+  /** @type {Offsets} */
+  const ends = await get(["topics", name, "offsets"], { position: "latest", isolation_level: "read_uncommitted" });
+  const partitions = Object.entries(ends.offsets).map(([index, end]) => ({ partition: Number(index), start_offset: starts.offsets[index] ?? 0, end_offset: end }));
+  return { name, records: partitions.reduce((sum, log) => sum + log.end_offset - log.start_offset, 0), size_bytes: -1, complete: true, partitions };
+}
+
+/** @param {import("./page.js").Page} page @param {Topic} topic */
+function addPartitions(page, topic) {
+  const least = String(topic.partitions.length + 1);
+  const total = h("input", { type: "number", required: true, min: least, value: least });
+  const warning = div("notice warn", "Partitions cannot be removed. Most keys move to another partition, so a key's new records can be read before its old ones.");
+  dialog(`Add partitions to ${topic.name}`, [field(`Partitions in all; now ${count(topic.partitions.length)}`, total), warning], {
+    label: "Add",
+    submit: () => request("POST", url(["topics", topic.name, "partitions"]), { count: Number(total.value) }).then(() => page.refresh()),
   });
 }
 

@@ -1,17 +1,17 @@
-import { get, request, url } from "./api.js";
-import { button, card, dialog, div, field, fill, h, muted, select } from "./dom.js";
+import { Decoding } from "./decoding.js";
+import { button, card, div, field, h, muted, select } from "./dom.js";
 import { count, plural, time } from "./format.js";
-import { payload, text } from "./payload.js";
+import { preview, text } from "./payload.js";
+import { PAGE_RECORDS, tail, TopicReader } from "./reader.js";
+import { showRecord } from "./record.js";
 import { Table } from "./table.js";
-import { keyValueLines } from "./topics.js";
 
 /** @import {Page} from "./page.js" */
-/** @typedef {{partition: number, offset: number, timestamp_ms: number, key: string | null, value: string | null, headers: {key: string, value: string | null}[]}} StoredRecord */
+/** @import {StoredRecord} from "./reader.js" */
 
-const PAGE_RECORDS = 100;
-const SCAN_RECORDS = 2000;
-const SCAN_REQUESTS_MAX = 25;
-const TAIL_RECORDS_MAX = 100;
+/** A search pauses after this many records, or this many requests. */
+const SEARCH_RECORDS_MAX = 1_000_000;
+const STEPS_MAX = 200;
 const TAIL_RENDER_MS = 300;
 
 /** @param {Page} page @param {string} topic */
@@ -19,195 +19,173 @@ export function showRecords(page, topic) {
   new RecordBrowser(page, topic).read();
 }
 
-/** Shows one page of a topic's records, or its newest ones as they arrive. */
+/** Shows one page of a topic's records or of a search's matches, or new records as they arrive. */
 class RecordBrowser {
   partition = h("input", { type: "number", min: "0", placeholder: "all" });
-  from = select({ position: "Beginning", offset: "Offset", timestamp_ms: "Time" });
+  from = select({ newest: "Newest", position: "Beginning", offset: "Offset", timestamp_ms: "Time" });
   offset = h("input", { type: "number", min: "0", value: "0" });
   time = h("input", { type: "datetime-local", step: "1" });
-  filter = h("input", { type: "search", placeholder: "in key, value or header" });
+  search = h("input", { type: "search", placeholder: "key, value, header" });
   isolation = select({ read_committed: "Committed", read_uncommitted: "Uncommitted" });
-  view = select({ text: "Text", json: "JSON", hex: "Hex" });
-  tailButton = button("Tail", () => (this.events ? this.stop("Tail stopped.") : this.tail()));
-  more = button("Read more", () => this.read(this.cursor));
+  more = button("", () => this.readMore());
+  stopButton = button("Stop", () => this.running.abort());
+  progress = h("progress", { ariaLabel: "Search progress" });
   status = h("span", { className: "muted", role: "status" });
   /** @type {StoredRecord[]} */
   records = [];
-  cursor = "";
-  /** Rises with each read or tail, so that an earlier one's results are dropped. */
-  generation = 0;
-  /** @type {EventSource | undefined} */
-  events;
-  /** @type {Table<StoredRecord & {view: string}>} */
-  table = new Table(
-    [
-      ["Partition", (record) => record.partition, "number"],
-      ["Offset", (record) => record.offset, "number"],
-      ["Time", (record) => time(record.timestamp_ms), "nowrap"],
-      ["Key", (record) => payload(record.key, record.view), "key"],
-      ["Value", (record) => div("", payload(record.value, record.view), headers(record)), "wide"],
-    ],
-    "No records.",
-    PAGE_RECORDS,
-  );
+  /** @type {TopicReader | undefined} */
+  reader;
+  /** The offsets that the current search has to cover; 0 while that is unknown. */
+  total = 0;
+  /** Aborts the current read, search or tail. */
+  running = new AbortController();
 
   /** @param {Page} page @param {string} topic */
   constructor(page, topic) {
     this.page = page;
-    this.path = ["topics", topic, "records"];
+    this.topic = topic;
+    const decoding = new Decoding(topic, () => this.show());
+    this.decoding = decoding;
+    /** @type {Table<StoredRecord>} */
+    this.table = new Table(
+      [
+        ["Time", (record) => time(record.timestamp_ms), "nowrap"],
+        ["Partition", (record) => record.partition, "number"],
+        ["Offset", (record) => record.offset, "number"],
+        ["Key", (record) => preview(record.key, decoding.key.value, decoding.schema), "key"],
+        ["Value", (record) => div("", preview(record.value, decoding.value.value, decoding.schema), headers(record)), "wide"],
+        ["", (record) => button("Open", () => showRecord(topic, record, decoding), "link"), "number"],
+      ],
+      "No records.",
+      PAGE_RECORDS,
+    );
+    const state = div("row centered", this.progress, this.status, this.stopButton, this.more);
+    page.add(card("", this.form()), card("", div("row spread", state, div("row", ...decoding.controls)), this.table.element));
+    page.signal.onabort = () => this.running.abort();
+  }
+
+  form() {
     const [offset, moment] = [field("Offset", this.offset), field("Local time", this.time)];
     const showStart = () => {
       offset.hidden = this.from.value !== "offset";
       moment.hidden = this.from.value !== "timestamp_ms";
+      this.offset.required = !offset.hidden;
       this.time.required = !moment.hidden;
     };
     this.from.onchange = showStart;
     showStart();
-    this.view.onchange = () => this.show();
-    const form = h("form", { className: "row" }, field("Partition", this.partition), field("From", this.from), offset, moment);
-    form.append(field("Isolation", this.isolation), field("Filter", this.filter), field("View as", this.view), h("button", {}, "Read"), this.tailButton);
+    const form = h("form", { className: "row" }, field("From", this.from), offset, moment, field("Partition", this.partition));
+    form.append(field("Isolation", this.isolation), field("Search", this.search));
+    form.append(h("button", { className: "primary" }, "Read"), button("Tail", () => this.tail()));
     form.onsubmit = (event) => {
       event.preventDefault();
       this.read();
     };
-    page.add(card("", form), card("", div("row spread", this.status, this.more), this.table.element));
-    page.signal.onabort = () => this.stop("");
+    return form;
   }
 
-  /** @param {Record<string, string>} start */
-  query(start) {
-    const partition = this.partition.value;
-    return { encoding: "base64", isolation_level: this.isolation.value, ...(partition && { partition }), ...start };
+  scope() {
+    return { isolation_level: this.isolation.value, ...(this.partition.value && { partition: this.partition.value }) };
   }
 
-  /** @returns {Record<string, string>} */
+  /** @returns {Record<string, string> | undefined} */
   start() {
     if (this.from.value === "offset") return { offset: this.offset.value };
-    return this.from.value === "timestamp_ms" ? { timestamp_ms: String(new Date(this.time.value).getTime()) } : {};
+    if (this.from.value === "timestamp_ms") return { timestamp_ms: String(new Date(this.time.value).getTime()) };
+    return this.from.value === "newest" ? undefined : {};
   }
 
-  /** Reads a page. With a filter, reads on until a page has a match, or up to a limit. */
-  async read(cursor = "") {
-    const generation = this.begin("Reading…");
-    const filter = this.filter.value;
-    const size = String(filter ? SCAN_RECORDS : PAGE_RECORDS);
-    let scanned = 0;
-    let atEnd = false;
-    try {
-      for (let i = 0; i < SCAN_REQUESTS_MAX && !atEnd && !this.records.length; i++) {
-        /** @type {{records: StoredRecord[], cursor: string, at_end: boolean}} */
-        const result = await get(this.path, this.query({ max_records: size, ...(cursor ? { cursor } : this.start()) }));
-        if (generation !== this.generation) return;
-        [cursor, atEnd] = [result.cursor, result.at_end];
-        scanned += result.records.length;
-        this.records = matching(result.records, filter);
+  read() {
+    this.reader = new TopicReader(this.topic, this.scope(), this.start(), this.search.value);
+    this.total = 0;
+    this.readMore();
+  }
+
+  /** Reads the next page. A search goes on until it has a page of matches, or reaches a limit. */
+  async readMore() {
+    const { reader } = this;
+    if (!reader) return;
+    const scannedMax = reader.scanned + SEARCH_RECORDS_MAX;
+    const finished = await this.run("Reading…", async (signal) => {
+      if (reader.contains && !this.total) this.total = await reader.size(signal);
+      for (let step = 0; step < STEPS_MAX && !reader.atEnd && reader.scanned < scannedMax; step++) {
+        const found = await reader.next(signal);
+        signal.throwIfAborted();
+        this.records = this.records.concat(found);
+        this.show();
+        if (this.records.length >= (reader.contains ? PAGE_RECORDS : 1)) return;
+        this.status.textContent = `${this.summary(reader)}…`;
+        Object.assign(this.progress, { hidden: !reader.contains, max: Math.max(1, this.total), value: reader.scanned });
       }
-    } catch (error) {
-      if (generation === this.generation) this.fail(error);
-      return;
-    }
-    this.cursor = cursor;
-    this.more.hidden = false;
-    const found = filter ? `${count(this.records.length)} of ${plural(scanned, "record")} match` : plural(scanned, "record");
-    this.status.textContent = `${found}; ${atEnd ? "reached the end" : "more may follow"}.`;
-    this.show(0);
+    });
+    if (!finished) return;
+    const end = reader.start ? "reached the end" : "reached the oldest";
+    this.status.textContent = `${this.summary(reader)}${reader.atEnd ? `; ${end}` : ""}.`;
+    this.more.textContent = reader.contains ? "Search further" : reader.start ? "Read more" : "Older";
+    this.more.hidden = reader.atEnd;
   }
 
-  tail() {
-    const generation = this.begin("Connecting…");
-    const filter = this.filter.value;
-    const events = new EventSource(url(this.path, this.query({ position: "latest" })));
-    this.events = events;
-    this.tailButton.textContent = "Stop";
+  /** @param {TopicReader} reader */
+  summary(reader) {
+    if (!reader.contains) return `${plural(this.records.length, "record")}${reader.start ? "" : ", newest first"}`;
+    return `${count(this.records.length)} found; searched ${count(reader.scanned)}${reader.atEnd ? "" : ` of about ${count(this.total)}`} records`;
+  }
+
+  async tail() {
+    const wanted = this.search.value.toLowerCase();
     let scheduled = false;
-    events.onopen = () => fill(this.status, `Tailing; the newest ${TAIL_RECORDS_MAX} records are shown, newest first.`);
-    events.onmessage = ({ data }) => {
-      const arrived = matching(JSON.parse(data).records, filter).reverse();
-      this.records = arrived.concat(this.records).slice(0, TAIL_RECORDS_MAX);
-      if (scheduled) return;
-      scheduled = true;
-      setTimeout(() => {
-        scheduled = false;
-        if (generation === this.generation) this.show();
-      }, TAIL_RENDER_MS);
-    };
-    events.onerror = (event) => {
-      const error = event instanceof MessageEvent ? JSON.parse(event.data).error : undefined;
-      // A broker that stops sends LEADER_NOT_AVAILABLE; the EventSource then reconnects.
-      if (error && error.reason !== "LEADER_NOT_AVAILABLE") this.fail(error.message);
-      else if (events.readyState === EventSource.CLOSED) this.fail("The broker refused the tail. Read shows the cause.");
-      else fill(this.status, "Reconnecting…");
-    };
+    const stopped = await this.run("Connecting…", (signal) =>
+      tail(this.topic, this.scope(), signal, {
+        onConnected: (connected) => (this.status.textContent = connected ? `Tailing the newest ${PAGE_RECORDS} records.` : "Reconnecting…"),
+        onRecords: (arrived) => {
+          if (signal.aborted) return;
+          this.records = arrived.filter((record) => matches(record, wanted)).reverse().concat(this.records).slice(0, PAGE_RECORDS);
+          if (scheduled) return;
+          scheduled = true;
+          setTimeout(() => ((scheduled = false), this.show()), TAIL_RENDER_MS);
+        },
+      }),
+    );
+    if (stopped) this.status.textContent = "Tail stopped.";
   }
 
-  /** @param {string} status */
-  begin(status) {
-    this.stop(status);
+  /**
+   * Replaces the running task. Returns true if this one has ended or was stopped, and false if it failed or was replaced.
+   * @param {string} status
+   * @param {(signal: AbortSignal) => Promise<void>} task
+   */
+  async run(status, task) {
+    this.running.abort();
+    const running = (this.running = new AbortController());
     this.page.alert.show(null);
-    this.records = [];
-    this.more.hidden = true;
-    this.show();
-    return this.generation;
-  }
-
-  /** @param {string} status */
-  stop(status) {
-    this.generation++;
-    this.events?.close();
-    this.events = undefined;
-    this.tailButton.textContent = "Tail";
     this.status.textContent = status;
-  }
-
-  /** @param {unknown} error */
-  fail(error) {
-    this.stop("");
+    this.more.hidden = this.progress.hidden = true;
+    this.stopButton.hidden = false;
+    this.records = [];
+    this.table.empty = "";
+    this.show(0);
+    const error = await task(running.signal).catch((failure) => (running.signal.aborted ? undefined : failure));
+    if (running !== this.running) return false;
+    this.stopButton.hidden = this.progress.hidden = true;
+    this.table.empty = error ? "" : "No records.";
+    this.show();
     this.page.alert.show(error);
+    if (error) this.status.textContent = "";
+    return !error;
   }
 
   /** @param {number} [page] */
   show(page) {
-    this.table.show(this.records.map((record) => ({ ...record, view: this.view.value })), page);
+    this.table.show(this.records.map((record) => ({ ...record, decoding: this.decoding.version })), page);
   }
 }
 
 /** @param {StoredRecord} record */
-const headerLines = (record) => record.headers.map(({ key, value }) => `${key}=${value === null ? "null" : text(value)}`);
+const headers = (record) => record.headers.length > 0 && muted(plural(record.headers.length, "header"));
 
-/** @param {StoredRecord} record */
-const headers = (record) =>
-  record.headers.length > 0 && h("pre", {}, muted(`headers: ${headerLines(record).join(", ").slice(0, 2000)}`));
-
-/** @param {StoredRecord[]} records @param {string} filter a substring, in any case */
-function matching(records, filter) {
-  const wanted = filter.toLowerCase();
-  if (!wanted) return records;
-  return records.filter((record) =>
-    [text(record.key), text(record.value), ...headerLines(record)].some((part) => part.toLowerCase().includes(wanted)),
+/** The tail's filter. @param {StoredRecord} record @param {string} wanted in lower case */
+const matches = (record, wanted) =>
+  !wanted ||
+  [text(record.key), text(record.value), ...record.headers.flatMap(({ key, value }) => [key, text(value)])].some((part) =>
+    part.toLowerCase().includes(wanted),
   );
-}
-
-/** @param {string} topic */
-export function publish(topic) {
-  const key = h("input", { placeholder: "null" });
-  const value = h("textarea", { rows: 6 });
-  const lines = h("textarea", { rows: 2 });
-  const partition = h("input", { type: "number", min: "0", placeholder: "chosen from the key" });
-  const result = h("p", { className: "notice good", role: "status", hidden: true });
-  const fields = [field("Key", key), field("Value", value), field("Headers, one KEY=VALUE per line", lines)];
-  dialog(`Publish to ${topic}`, [...fields, field("Partition", partition), result], {
-    label: "Publish",
-    async submit() {
-      result.hidden = true;
-      const record = {
-        key: key.value || null,
-        value: value.value,
-        headers: keyValueLines(lines.value).map(([key, value]) => ({ key, value })),
-        partition: partition.value ? Number(partition.value) : undefined,
-      };
-      const [stored] = (await request("POST", url(["topics", topic, "records"]), { records: [record] })).results;
-      fill(result, `Published to partition ${stored.partition} at offset ${stored.offset}.`).hidden = false;
-      return false;
-    },
-  });
-}

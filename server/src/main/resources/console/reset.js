@@ -1,5 +1,5 @@
 import { get, request, url } from "./api.js";
-import { dialog, field, h, select } from "./dom.js";
+import { dialog, field, h, previewDialog, select } from "./dom.js";
 import { count } from "./format.js";
 import { Table } from "./table.js";
 
@@ -13,12 +13,11 @@ export function resetOffsets(group) {
   }
   const topic = h("input", { required: true, value: group.offsets[0]?.topic ?? "" });
   const partition = h("input", { type: "number", min: "0", placeholder: "all" });
-  const target = select({ earliest: "Earliest offset", latest: "Latest offset", time: "First record since a time" });
+  const target = select({ earliest: "Earliest offset", latest: "Latest offset", time: "First record since a time", offset: "An offset" });
   const time = h("input", { type: "datetime-local", step: "1" });
-  const timeField = Object.assign(field("Local time", time), { hidden: true });
-  /** @type {Offsets | undefined} */
-  let previewed;
-  let edits = 0;
+  const offset = h("input", { type: "number", min: "0" });
+  const timeField = field("Local time", time);
+  const offsetField = field("Offset; a partition that lacks it gets its nearest one", offset);
   /** @type {Table<{partition: number, from?: number, to: number}>} */
   const table = new Table(
     [
@@ -31,37 +30,28 @@ export function resetOffsets(group) {
     8,
   );
 
+  /** @param {Record<string, string>} query @returns {Promise<Offsets>} */
+  const find = (query) => get(["topics", topic.value.trim(), "offsets"], { ...(partition.value && { partition: partition.value }), ...query });
+
   async function preview() {
-    const editsBefore = edits;
-    /** @type {Offsets} */
-    const found = await get(["topics", topic.value.trim(), "offsets"], {
-      ...(partition.value && { partition: partition.value }),
-      ...(target.value === "time" ? { timestamp_ms: String(new Date(time.value).getTime()) } : { position: target.value }),
-    });
-    if (edits !== editsBefore) return false;
-    const committed = new Map(group.offsets.filter((commit) => commit.topic === found.topic).map((commit) => [commit.partition, commit.offset]));
-    table.show(Object.entries(found.offsets).map(([index, to]) => ({ partition: Number(index), from: committed.get(Number(index)), to })));
-    previewed = found;
-    apply.disabled = false;
-    return false;
+    if (target.value === "time") return find({ timestamp_ms: String(new Date(time.value).getTime()) });
+    if (target.value !== "offset") return find({ position: target.value });
+    const wanted = Number(offset.value);
+    const [starts, ends] = await Promise.all([find({}), find({ position: "latest", isolation_level: "read_uncommitted" })]);
+    const nearest = Object.entries(ends.offsets).map(([index, end]) => [index, Math.min(end, Math.max(wanted, starts.offsets[index] ?? 0))]);
+    return { topic: ends.topic, offsets: Object.fromEntries(nearest) };
   }
 
-  const fields = [field("Topic", topic), field("Partition", partition), field("Reset to", target), timeField, table.show([])];
-  const confirm = dialog(`Reset the offsets of ${group.group}`, fields, {
-    label: "Preview",
-    className: "",
-    submit: (submitter) => (submitter === apply ? request("POST", url(["groups", group.group, "offsets"]), previewed) : preview()),
-  });
-  // A button of its own, so that a double click or a repeated Enter only previews.
-  const apply = h("button", { className: "primary", disabled: true }, "Apply");
-  confirm.after(apply);
-  confirm.form?.addEventListener("input", () => {
-    edits++;
-    previewed = undefined;
-    apply.disabled = true;
-    time.required = target.value === "time";
-    timeField.hidden = !time.required;
-    table.show([]);
+  const fields = [field("Topic", topic), field("Partition", partition), field("Reset to", target), timeField, offsetField, table.element];
+  previewDialog(`Reset the offsets of ${group.group}`, fields, {
+    preview,
+    show(found) {
+      timeField.hidden = !(time.required = target.value === "time");
+      offsetField.hidden = !(offset.required = target.value === "offset");
+      const committed = new Map(group.offsets.filter((commit) => commit.topic === found?.topic).map((commit) => [commit.partition, commit.offset]));
+      table.show(Object.entries(found?.offsets ?? {}).map(([index, to]) => ({ partition: Number(index), from: committed.get(Number(index)), to })));
+    },
+    apply: (found) => request("POST", url(["groups", group.group, "offsets"]), found),
   });
 }
 

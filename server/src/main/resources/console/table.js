@@ -6,6 +6,12 @@ import { count } from "./format.js";
  * @typedef {[title: string, cell: (row: T) => import("./dom.js").Child, className?: string]} Column
  */
 
+/** On a narrow screen, a row is a list of labelled values. @param {string} label @param {HTMLElement} cell */
+function labelled(label, cell) {
+  if (label) cell.dataset.label = label;
+  return cell;
+}
+
 /**
  * A table that shows one page of its rows.
  * @template T
@@ -45,7 +51,7 @@ export class Table {
   #table() {
     const head = this.columns.map(([title, , className = ""]) => h("th", { className }, title));
     const body = this.visible.map((row) =>
-      h("tr", {}, ...this.columns.map(([, cell, className = ""]) => h("td", { className }, cell(row)))),
+      h("tr", {}, ...this.columns.map(([title, cell, className = ""]) => labelled(title, h("td", { className }, cell(row))))),
     );
     return h("table", {}, h("thead", {}, h("tr", {}, ...head)), h("tbody", {}, ...body));
   }

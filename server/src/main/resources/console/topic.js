@@ -1,50 +1,59 @@
 import { get, request, url } from "./api.js";
-import { button, card, dialog, field, h, href, muted } from "./dom.js";
-import { words } from "./format.js";
+import { showConfigs } from "./configs.js";
+import { button, card, confirmByName, h, href, link, muted } from "./dom.js";
+import { known } from "./format.js";
 import { showPartitions } from "./partitions.js";
-import { publish, showRecords } from "./records.js";
+import { publish } from "./record.js";
+import { showRecords } from "./records.js";
 import { Table } from "./table.js";
 
 /** @import {Page} from "./page.js" */
 
+/** Finding a topic's consumers describes every group. */
+const CONSUMERS_POLL_MS = 10_000;
+
 /** @param {Page} page @param {string} name @param {string} tab */
 export function showTopic(page, name, tab) {
-  page.start(name, button("Publish record", () => publish(name), "primary"), button("Delete topic", () => remove(name), "danger"));
-  const tabs = Object.entries({ "": "Partitions", records: "Records", configs: "Configs" }).map(([id, title]) =>
+  page.start(name, button("Publish record", () => publish(name)), button("Delete topic", () => remove(name), "danger"));
+  const tabs = Object.entries({ "": "Partitions", records: "Records", consumers: "Consumers", configs: "Configs" }).map(([id, title]) =>
     h("a", { href: href("topics", name, id), ariaCurrent: id === tab ? "page" : null }, title),
   );
   page.add(h("nav", { className: "tabs", ariaLabel: "Topic" }, ...tabs));
   if (tab === "records") showRecords(page, name);
+  else if (tab === "consumers") showConsumers(page, name);
   else if (tab === "configs") showConfigs(page, name);
   else showPartitions(page, name);
 }
 
 /** @param {Page} page @param {string} name */
-function showConfigs(page, name) {
-  /** @type {Table<{key: string, value: string, source: string}>} */
+function showConsumers(page, name) {
+  /** @type {Table<{group: string, type: string, members: number, lag?: number}>} */
   const table = new Table(
     [
-      ["Key", ({ key }) => key],
-      ["Value", ({ value, source }) => (source === "DYNAMIC_TOPIC" ? h("b", {}, value) : value)],
-      ["Source", ({ source }) => (source === "DYNAMIC_TOPIC" ? "set for this topic" : muted(words(source)))],
+      ["Group", (row) => link(row.type === "SHARE" ? "queues" : "groups", row.group)],
+      ["Type", (row) => (row.type === "SHARE" ? "queue" : "consumer group")],
+      ["Members", (row) => row.members, "number"],
+      ["Lag, records", (row) => known(row.lag), "number"],
     ],
-    "The topic has no configs.",
+    "No group reads this topic.",
   );
-  page.add(card("", table.element));
-  page.poll(async () => table.show((await get(["topics", name, "configs"])).configs));
+  const incomplete = Object.assign(muted("The list may be incomplete: a broker is down, or the cluster has over 1,000 groups."), { hidden: true });
+  page.add(card("", table.element, incomplete));
+  page.poll(
+    async () => {
+      const { groups, complete } = await get(["topics", name, "consumers"]);
+      incomplete.hidden = complete;
+      table.show(groups);
+    },
+    page.alert,
+    CONSUMERS_POLL_MS,
+  );
 }
 
 /** @param {string} name */
 function remove(name) {
-  const typed = h("input", { autocomplete: "off" });
-  const warning = h("p", {}, "This permanently deletes ", h("b", {}, name), " and all its records.");
-  dialog("Delete topic", [warning, field("Type the topic's name to confirm", typed)], {
-    label: "Delete",
-    className: "danger",
-    async submit() {
-      if (typed.value !== name) throw new Error("The name does not match; nothing was deleted.");
-      await request("DELETE", url(["topics", name]));
-      location.hash = "#/topics";
-    },
+  confirmByName("topic", name, "all its records", async () => {
+    await request("DELETE", url(["topics", name]));
+    location.hash = "#/topics";
   });
 }

@@ -1,19 +1,30 @@
 import { get, request, url } from "./api.js";
-import { badge, button, card, dialog, field, h, href, link } from "./dom.js";
-import { count } from "./format.js";
+import { Alert, badge, button, card, dialog, field, h, href, link } from "./dom.js";
+import { bytes, count } from "./format.js";
 import { Table } from "./table.js";
 
 /** @import {ListedTopic} from "./api.js" */
+/** @typedef {{name: string, records: number, size_bytes: number, complete: boolean}} TopicSize */
 
-/** Lists the topics, unhealthy ones first. @param {import("./page.js").Page} page */
+/** Every broker lists all its logs for this. */
+const SIZES_POLL_MS = 10_000;
+
+/** @param {TopicSize | undefined} size @param {(size: TopicSize) => string} format */
+export const sizeText = (size, format) => (size ? `${size.complete ? "" : "≥ "}${format(size)}` : "–");
+
+/** Lists the topics, unhealthy ones first and internal ones last. @param {import("./page.js").Page} page */
 export function showTopics(page) {
   /** @type {ListedTopic[]} */
   let topics = [];
-  /** @type {Table<ListedTopic>} */
+  /** @type {Map<string, TopicSize>} */
+  let sizes = new Map();
+  /** @type {Table<ListedTopic & {size?: TopicSize}>} */
   const table = new Table(
     [
       ["Name", (topic) => link("topics", topic.name)],
       ["Health", health],
+      ["Records", (topic) => sizeText(topic.size, (size) => count(size.records)), "number"],
+      ["Size", (topic) => sizeText(topic.size, (size) => bytes(size.size_bytes)), "number"],
       ["Partitions", (topic) => count(topic.partition_count), "number"],
       ["Replication factor", (topic) => topic.replication_factor, "number"],
     ],
@@ -22,7 +33,8 @@ export function showTopics(page) {
   const search = h("input", { type: "search", placeholder: "Filter by name", oninput: () => show() });
   function show() {
     table.empty = topics.length ? "No topic matches the filter." : "There are no topics yet. Create one to start.";
-    table.show(topics.filter((topic) => topic.name.toLowerCase().includes(search.value.toLowerCase())));
+    const found = topics.filter((topic) => topic.name.toLowerCase().includes(search.value.toLowerCase()));
+    table.show(found.map((topic) => ({ ...topic, size: sizes.get(topic.name) })));
   }
   page.start("Topics", search, button("Create topic", create, "primary"));
   page.add(card("", table.element));
@@ -32,10 +44,21 @@ export function showTopics(page) {
       (a, b) =>
         Math.sign(b.offline_partitions) - Math.sign(a.offline_partitions) ||
         Math.sign(b.under_replicated_partitions) - Math.sign(a.under_replicated_partitions) ||
+        Number(a.name.startsWith("__")) - Number(b.name.startsWith("__")) ||
         a.name.localeCompare(b.name),
     );
     show();
   });
+  page.poll(
+    async () => {
+      /** @type {{topics: TopicSize[]}} */
+      const listing = await get(["cluster", "topic-sizes"]);
+      sizes = new Map(listing.topics.map((size) => [size.name, size]));
+      if (topics.length) show();
+    },
+    new Alert(),
+    SIZES_POLL_MS,
+  );
 }
 
 /** @param {ListedTopic} topic */

@@ -1,5 +1,5 @@
 import { execFile, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -7,6 +7,26 @@ import { promisify } from "node:util";
 
 export const ROOT = resolve(import.meta.dirname, "../../../../..");
 export const TIMEOUT_MS = 120_000;
+
+// No tool holds a transaction open. Arguments: a client config file, the topic, and how long each one stays open.
+const TRANSACTIONS_JAVA = `
+  import io.flotilla.client.*;
+  class Transactions {
+    public static void main(String[] args) throws Exception {
+      var file = new java.util.Properties();
+      file.load(new java.io.FileReader(args[0]));
+      var config = new java.util.HashMap<String, String>();
+      file.stringPropertyNames().forEach(key -> config.put(key, file.getProperty(key)));
+      var producer = new Producer(config);
+      producer.initTransactions();
+      for (boolean commit = true; ; commit = !commit) {
+        producer.beginTransaction();
+        producer.send(ProducerRecord.of(args[1], "key", "value")).join();
+        Thread.sleep(Long.parseLong(args[2]));
+        if (commit) producer.commitTransaction(); else producer.abortTransaction();
+      }
+    }
+  }`;
 
 /** Retries until the check stops throwing. @template T @param {() => Promise<T>} check */
 export async function eventually(check, timeoutMs = TIMEOUT_MS) {
@@ -64,9 +84,29 @@ export class Cluster {
     return this.spawn(join(ROOT, "scripts/flotilla"), command, this.bootstrap, ...args);
   }
 
+  /** The administrator's config file, if the cluster is secure. */
+  get adminConfigs() {
+    return [join(this.dir, "secrets/client.properties")].filter(existsSync);
+  }
+
+  /** Runs a tool to its end. @param {string} command @param {string[]} args */
+  flotilla(command, ...args) {
+    return this.script("flotilla", command, this.bootstrap, ...this.adminConfigs.map((file) => `--command-config=${file}`), ...args);
+  }
+
+  /** Starts a producer that commits and aborts in turn. @param {string} id @param {string} topic @param {number} openMs */
+  transactions(id, topic, openMs) {
+    const [program, config] = [join(this.dir, "Transactions.java"), join(this.dir, "transactions.properties")];
+    const lines = [`bootstrap.servers=127.0.0.1:${this.port}`, `transactional.id=${id}`, "transaction.timeout.ms=900000"];
+    writeFileSync(program, TRANSACTIONS_JAVA);
+    writeFileSync(config, [...this.adminConfigs.map((file) => readFileSync(file, "utf8")), ...lines].join("\n"));
+    const java = process.env.JAVA_HOME ? join(process.env.JAVA_HOME, "bin/java") : "java";
+    return this.spawn(java, "-cp", join(ROOT, "cli/target/flotilla/lib/*"), program, config, topic, String(openMs));
+  }
+
   /** Calls the HTTP API of node 1. @param {string} path @param {object} [body] @returns {Promise<any>} */
-  async api(path, body) {
-    const response = await fetch(`http://${this.http(1)}/v1/${path}`, { method: body ? "POST" : "GET", body: JSON.stringify(body) });
+  async api(path, body, method = body ? "POST" : "GET") {
+    const response = await fetch(`http://${this.http(1)}/v1/${path}`, { method, body: JSON.stringify(body) });
     if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
     return response.json();
   }

@@ -1,51 +1,19 @@
-// Drives the web console in Chromium. The tests share one cluster and run in order. Screenshots go to target/console.
+// The overview, topics and consumer groups. The tests share one cluster and run in order.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { after, afterEach, before, test } from "node:test";
-import { chromium } from "playwright-core";
-import { Cluster, eventually, ROOT, TIMEOUT_MS } from "./cluster.js";
+import { after, before, test } from "node:test";
+import { click, dialogClosed, field, MARKUP, newPage, page, row, rows, see, seeRows, shoot } from "./browser.js";
+import { Cluster, eventually } from "./cluster.js";
 
-const MARKUP = `<img src=x onerror="alert(1)"></td><b id=injected>'&amp;/#?`;
 const cluster = new Cluster(23092);
-const problems = [];
-let browser;
-let page;
-
-async function newPage(options = {}) {
-  const opened = await browser.newPage({ viewport: { width: 1280, height: 800 }, ...options });
-  opened.setDefaultTimeout(TIMEOUT_MS / 2);
-  opened.on("pageerror", (error) => problems.push(error.stack));
-  opened.on("dialog", (dialog) => problems.push(`a script ran: ${dialog.message()}`));
-  opened.on("request", (request) => request.url().includes("//127.0.0.1:") || problems.push(request.url()));
-  return opened;
-}
-
 const open = (path, node = 1) => page.goto(`http://${cluster.http(node)}/#/${path}`);
-const see = (text) => page.getByText(text).first().waitFor();
-const click = (name) => page.getByRole("button", { name, exact: true }).first().click();
-const field = (label) => page.getByLabel(label, { exact: true }).last();
-const rows = () => page.locator("tbody tr");
-const shoot = (name) => page.screenshot({ path: join(ROOT, `target/console/${name}.png`) });
-const seeRows = (count) => eventually(async () => assert.equal(await rows().count(), count));
 
 before(async () => {
   assert.match(await cluster.start(), new RegExp(`console +http://${cluster.http(1)}/`));
-  const executablePath = execFileSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" }).trim();
-  browser = await chromium.launch({ executablePath, args: ["--disable-quic"] });
-  page = await newPage();
+  await newPage();
 });
 
-afterEach(async () => {
-  assert.equal(await page.locator("#injected, main img").count(), 0);
-  assert.deepEqual(problems.splice(0), []);
-});
-
-after(async () => {
-  await browser?.close();
-  await cluster.close();
-});
+after(() => cluster.close());
 
 test("an empty cluster says what to do on every page", async () => {
   await open("");
@@ -85,69 +53,38 @@ test("a topic is created with its configs, after an error that keeps the form", 
   await shoot("configs");
 });
 
-test("records are browsed by offset and time, filtered, and shown as text, JSON or hex", async () => {
-  const startMs = Math.floor(Date.now() / 1000) * 1000 - 300_000;
-  const records = Array.from({ length: 150 }, (_, i) => ({
-    partition: 0,
-    timestamp_ms: startMs + i * 1000,
-    key: `order-${i}`,
-    value: `{"id":9007199254740993,"item":"sku-${i}","tags":[]}`,
-  }));
-  await cluster.api("topics/orders/records", { records });
-  await open("topics/orders/records");
-  await seeRows(100);
-  await click("Read more");
-  await see("50 records; reached the end");
-
-  await field("Partition").fill("0");
-  await field("From").selectOption("Offset");
-  await field("Offset").fill("147");
-  await click("Read");
-  await seeRows(3);
-  await field("View as").selectOption("JSON");
-  assert.equal(
-    await rows().first().locator("pre").last().textContent(),
-    '{\n  "id": 9007199254740993,\n  "item": "sku-147",\n  "tags": []\n}',
-  );
-  await shoot("records");
-  await field("View as").selectOption("Hex");
-  await see("6f 72 64 65 72 2d 31 34 37");
-
-  await field("View as").selectOption("Text");
-  await field("From").selectOption("Time");
-  const local = new Date(startMs + 140_000).toLocaleString("sv").replace(" ", "T");
-  await field("Local time").fill(local.replace(/:00$/, ""));
-  await click("Read");
-  await seeRows(10);
-  await field("From").selectOption("Beginning");
-  await field("Filter").fill("SKU-149");
-  await click("Read");
-  await see("1 of 150 records match");
-
-  await field("Isolation").selectOption("Uncommitted");
-  const uncommitted = page.waitForResponse(/isolation_level=read_uncommitted/);
-  await click("Read");
-  assert.equal((await uncommitted).status(), 200);
-  await field("Isolation").selectOption("Committed");
+test("a config is changed after an error that keeps the form, and returns to its default", async () => {
+  const edit = () => row(/^retention.ms/).getByRole("button", { name: "Edit" }).click();
+  await edit();
+  await field("retention.ms").fill(MARKUP);
+  await click("Save");
+  await see("INVALID_CONFIG");
+  await shoot("edit-config");
+  await field("retention.ms").fill("3600000");
+  await click("Save");
+  await row(/^retention.ms3600000set for this topic/).waitFor();
+  await edit();
+  await page.getByLabel("Use the cluster's default").check();
+  await click("Save");
+  await row(/^retention.ms604800000/).waitFor();
 });
 
-test("a published record appears in the tail, with its markup as text", async () => {
-  await field("Filter").fill("");
-  await field("Partition").fill("");
-  await click("Tail");
-  await see("Tailing");
-  await click("Publish record");
-  await field("Key").fill(MARKUP);
-  await field("Value").fill(MARKUP);
-  await field("Headers, one KEY=VALUE per line").fill(`h=${MARKUP}`);
-  await field("Partition").fill("1");
-  await click("Publish");
-  await see("Published to partition 1 at offset 0");
-  await click("Close");
+test("a topic shows its records, size and offsets, and gains partitions", async () => {
+  const records = Array.from({ length: 150 }, (_, i) => ({ partition: 0, key: `order-${i}`, value: "x".repeat(100) }));
+  await cluster.api("topics/orders/records", { records });
+  await cluster.api("topics", { name: "payments", partitions: 1 });
+  await open("topics");
+  await row(/^ordershealthy150\d+ kB63$/).waitFor();
+  await shoot("topics");
+  await open("topics/orders");
+  await row(/healthy0150150\d+ kB/).waitFor();
+  await shoot("topic");
+  await open("topics/payments");
   await seeRows(1);
-  assert.deepEqual(await rows().locator("pre").allTextContents(), [MARKUP, MARKUP, `headers: h=${MARKUP}`]);
-  await shoot("tail");
-  await click("Stop");
+  await click("Add partitions");
+  await field("Partitions in all; now 1").fill("3");
+  await click("Add");
+  await seeRows(3);
 });
 
 test("offsets are reset only after their preview, in a group with markup in its name", async () => {
@@ -167,8 +104,31 @@ test("offsets are reset only after their preview, in a group with markup in its 
   await shoot("reset");
   assert.equal(await committed(), 40);
   await click("Apply");
-  await page.locator("dialog").waitFor({ state: "detached" });
+  await dialogClosed();
   assert.equal(await committed(), 150);
+
+  await row("150").waitFor();
+  await click("Reset offsets");
+  await field("Reset to").selectOption("An offset");
+  await page.getByLabel("Offset;").fill("25");
+  await click("Preview");
+  await row(/^0\d+25/).waitFor();
+  await click("Apply");
+  await dialogClosed();
+  assert.deepEqual((await cluster.api(path)).offsets.map(({ offset }) => offset), [25, 0, 0, 0, 0, 0]);
+});
+
+test("a topic lists its consumers, and a group is deleted only after its name is typed", async () => {
+  await open("topics/payments/consumers");
+  await see("No group reads this topic");
+  await open("topics/orders/consumers");
+  await row("consumer group0125").getByRole("link", { name: MARKUP }).click();
+  await click("Delete group");
+  await click("Delete");
+  await see("nothing was deleted");
+  await field("Type the group's name to confirm").fill(MARKUP);
+  await click("Delete");
+  await see("There are no consumer groups yet");
 });
 
 test("under load the charts move, and a group shows its members and lag", async () => {
@@ -184,6 +144,14 @@ test("under load the charts move, and a group shows its members and lag", async 
   await shoot("group");
   await click("Reset offsets");
   await see("Stop its consumers first");
+  await click("Close");
+  await click("Delete group");
+  await field("Type the group's name to confirm").fill("billing");
+  await click("Delete");
+  await see("NON_EMPTY_GROUP");
+  await open("topics/orders/consumers");
+  await row("billingconsumer group1").waitFor();
+  await shoot("consumers");
   await open("");
   await see(/Produced [\d.]+ [kM]B\/s/);
   await see(/Consumed [\d.]+ [kM]B\/s/);
@@ -192,8 +160,20 @@ test("under load the charts move, and a group shows its members and lag", async 
   load.forEach((client) => client.kill());
 });
 
+test("the overview shows the progress of a reassignment until it ends", async () => {
+  await cluster.flotilla("topics", "--create", "--topic=moved", "--replica-assignment=1");
+  await cluster.flotilla("producer-perf-test", "--topic=moved", "--num-records=20000", "--record-size=1000", "--throughput=-1");
+  writeFileSync(`${cluster.dir}/plan.json`, JSON.stringify({ version: 1, partitions: [{ topic: "moved", partition: 0, replicas: [2] }] }));
+  const reassign = (...args) => cluster.flotilla("reassign-partitions", `--reassignment-json-file=${cluster.dir}/plan.json`, ...args);
+  await reassign("--execute", "--throttle=300000");
+  await row(/^moved012[\d.]+ [kM]B of 2\d MB/).waitFor();
+  await shoot("reassignment");
+  await reassign("--cancel");
+  await page.getByText("Reassignments").waitFor({ state: "hidden" });
+});
+
 test("a killed node shows on every page, and a partition says why it is unhealthy", async () => {
-  await cluster.script("flotilla", "topics", cluster.bootstrap, "--create", "--topic=single", "--replica-assignment=1,2,3");
+  await cluster.flotilla("topics", "--create", "--topic=single", "--replica-assignment=1,2,3");
   await open("", 3);
   await see("Healthy");
   await cluster.kill("--node", "3");
@@ -201,7 +181,8 @@ test("a killed node shows on every page, and a partition says why it is unhealth
   await page.getByText("Healthy").waitFor({ state: "hidden" });
   await open("");
   await see("Partly unavailable: 1 partition offline, 1 broker down");
-  await see("unreachable");
+  await eventually(async () => assert.equal(await page.locator(".badge", { hasText: "down" }).count(), 3));
+  assert.doesNotMatch(await page.locator("main").innerText(), /[Ee]xception|UNAVAILABLE|io\.|java\./);
   await shoot("killed-overview");
   await open("topics");
   await rows().first().filter({ hasText: "single1 offline" }).waitFor();
@@ -233,7 +214,7 @@ test("a topic is deleted only after its name is typed", async () => {
 });
 
 test("10,000 partitions are paged", async () => {
-  await cluster.script("flotilla", "topics", cluster.bootstrap, "--create", "--topic=wide", "--partitions=10000", "--replication-factor=1");
+  await cluster.flotilla("topics", "--create", "--topic=wide", "--partitions=10000", "--replication-factor=1");
   await open("topics/wide");
   await see("1–50 of 10,000");
   assert.equal(await page.locator(".map span").count(), 10_000);
@@ -242,7 +223,7 @@ test("10,000 partitions are paged", async () => {
   await page.evaluate("scrollTo(0, 0)");
   await shoot("wide-topic");
   await open("topics");
-  await rows().filter({ hasText: "widehealthy10,000" }).waitFor();
+  await row(/^widehealthy.*10,0001$/).waitFor();
   const { offsets } = await eventually(() => cluster.api("topics/wide/offsets"));
   await cluster.api("topics/wide/records", { records: [{ partition: 9999, value: "in the last partition" }] });
   await eventually(() => cluster.api("groups/wide/offsets", { topic: "wide", offsets }));
@@ -255,34 +236,4 @@ test("10,000 partitions are paged", async () => {
   });
   await open("");
   await see(/^10,0\d\d$/);
-});
-
-test("a secure cluster needs a login, and shows only what the ACLs allow", async () => {
-  await cluster.kill();
-  const secure = new Cluster(23192);
-  try {
-    await secure.start("--nodes", "1", "--secure");
-    const admin = (...args) => secure.script("flotilla", ...args, secure.bootstrap, `--command-config=${secure.dir}/secrets/client.properties`);
-    writeFileSync(`${secure.dir}/password`, "correct horse");
-    await admin("users", "--create", "--user=alice", `--password-file=${secure.dir}/password`);
-    await admin("acls", "--add", "--allow-principal=User:alice", "--operation=Describe", "--topic=visible");
-    await admin("topics", "--create", "--topic=visible");
-    await admin("topics", "--create", "--topic=hidden");
-    const url = `https://${secure.http(1)}/`;
-    const anonymous = await browser.newContext({ ignoreHTTPSErrors: true });
-    assert.equal((await anonymous.request.get(url)).status(), 401);
-
-    page = await newPage({ ignoreHTTPSErrors: true, httpCredentials: { username: "alice", password: "correct horse" }, colorScheme: "dark" });
-    await page.goto(url);
-    await see("CLUSTER_AUTHORIZATION_FAILED");
-    await see("Healthy");
-    await shoot("secure-overview");
-    await page.goto(`${url}#/topics`);
-    await see("visible");
-    assert.equal(await rows().count(), 1);
-    await page.goto(`${url}#/topics/visible/records`);
-    await see("TOPIC_AUTHORIZATION_FAILED");
-  } finally {
-    await secure.close();
-  }
 });

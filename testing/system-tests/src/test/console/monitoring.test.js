@@ -12,23 +12,6 @@ const read = (file) => readFileSync(join(ROOT, file), "utf8");
 const { panels } = JSON.parse(read("monitoring/grafana-dashboard.json"));
 const queries = ({ targets = [] }) =>
   targets.map(({ expr }) => expr.replaceAll("$job", "flotilla").replaceAll("$__rate_interval", "1m"));
-const flotilla = (command, ...args) => cluster.script("flotilla", command, cluster.bootstrap, ...args);
-
-// No tool holds a transaction open, so this program keeps each one open for a second.
-const TRANSACTIONS_JAVA = `
-  import io.flotilla.client.*;
-  class Transactions {
-    public static void main(String[] args) throws Exception {
-      var producer = new Producer(java.util.Map.of("bootstrap.servers", args[0], "transactional.id", "ledger"));
-      producer.initTransactions();
-      for (boolean commit = true; ; commit = !commit) {
-        producer.beginTransaction();
-        producer.send(ProducerRecord.of("ledger", "key", "value")).join();
-        Thread.sleep(1_000);
-        if (commit) producer.commitTransaction(); else producer.abortTransaction();
-      }
-    }
-  }`;
 
 /** Writes a tool's input file, and returns the option that names it. */
 function partitionsFile(option, partitions) {
@@ -88,7 +71,7 @@ test("the queue panels show held, retried, dead-lettered, dropped and lost recor
   const configs = { "errors.deadletterqueue.group.enable": "true" };
   await cluster.api("topics", { name: "jobs-dead", partitions: 1, configs });
   const deadLetters = "--add-config=errors.deadletterqueue.topic.name=jobs-dead";
-  await flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=careful", deadLetters);
+  await cluster.flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=careful", deadLetters);
   const failJob = async (group, type) => {
     const { records } = await cluster.api(`groups/${group}/receive`, { topics: ["jobs"], wait_ms: 5_000 });
     const acknowledgements = records.map(({ receipt }) => ({ receipt, type }));
@@ -104,7 +87,7 @@ test("the queue panels show held, retried, dead-lettered, dropped and lost recor
   await cluster.api("topics/jobs/records", { records: [{ value: "deleted unfinished" }] });
   // A rate needs a sample from before the increase.
   await eventually(() => assertWasPositive('flotilla_share_group_depth{group="careless"}'));
-  await flotilla("delete-records", partitionsFile("offset-json-file", [{ topic: "jobs", partition: 0, offset: -1 }]));
+  await cluster.flotilla("delete-records", partitionsFile("offset-json-file", [{ topic: "jobs", partition: 0, offset: -1 }]));
   await eventually(async () => {
     await cluster.api("groups/workers/receive", { topics: ["orders"] });
     await failJobs();
@@ -113,12 +96,8 @@ test("the queue panels show held, retried, dead-lettered, dropped and lost recor
 });
 
 test("the transaction panels show commits, aborts and an open transaction", async () => {
-  const program = join(cluster.dir, "Transactions.java");
-  writeFileSync(program, TRANSACTIONS_JAVA);
   await cluster.api("topics", { name: "ledger", partitions: 1 });
-  const java = process.env.JAVA_HOME ? join(process.env.JAVA_HOME, "bin/java") : "java";
-  const libraries = join(ROOT, "cli/target/flotilla/lib/*");
-  const producer = cluster.spawn(java, "-cp", libraries, program, `127.0.0.1:${cluster.port}`);
+  const producer = cluster.transactions("ledger", "ledger", 1_000);
   await eventually(() => assertRowShowsActivity("Transactions"));
   producer.kill();
 });
@@ -137,7 +116,7 @@ test("the balance panels show a reassignment that changes a preferred leader", a
   await cluster.api("topics", { name: "moved", partitions: 1, replication_factor: 1 });
   const [{ leader }] = (await eventually(() => cluster.api("topics/moved"))).partitions;
   const plan = [{ topic: "moved", partition: 0, replicas: [(leader % 3) + 1, leader] }];
-  await flotilla("reassign-partitions", "--execute", partitionsFile("reassignment-json-file", plan));
+  await cluster.flotilla("reassign-partitions", "--execute", partitionsFile("reassignment-json-file", plan));
   await eventually(() => assertRowShowsActivity("Balance and reassignment"));
 });
 

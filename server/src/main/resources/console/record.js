@@ -1,0 +1,71 @@
+// The dialogs that show and publish one record.
+import { request, url } from "./api.js";
+import { button, dialog, div, field, fill, h, muted } from "./dom.js";
+import { time } from "./format.js";
+import { payload, preview, toBytes } from "./payload.js";
+import { Table } from "./table.js";
+import { keyValueLines } from "./topics.js";
+
+/** @import {StoredRecord} from "./reader.js" */
+
+const REVOKE_MS = 60_000;
+
+/** @param {string} topic @param {StoredRecord} record @param {import("./decoding.js").Decoding} decoding */
+export function showRecord(topic, record, decoding) {
+  const { partition, offset, key, value } = record;
+  /** @type {Table<StoredRecord["headers"][number]>} */
+  const headers = new Table([["Header", (header) => header.key], ["Value", (header) => preview(header.value, "auto")]], "", 10);
+  const name = `${topic}-${partition}-${offset}`;
+  const whole = () => ({
+    topic,
+    partition,
+    offset,
+    timestamp_ms: record.timestamp_ms,
+    key_base64: key,
+    value_base64: value,
+    headers: record.headers.map((header) => ({ key: header.key, value_base64: header.value })),
+  });
+  dialog(`Offset ${offset} of ${topic}-${partition}`, [
+    muted(time(record.timestamp_ms)),
+    payload("Key", key, decoding.key.value, decoding.schema),
+    payload("Value", value, decoding.value.value, decoding.schema),
+    record.headers.length > 0 && headers.show(record.headers),
+    div(
+      "row",
+      button("Download record", () => download(`${name}.json`, JSON.stringify(whole()))),
+      value !== null && button("Download value", () => download(`${name}.bin`, toBytes(value))),
+    ),
+  ]);
+}
+
+/** @param {string} name @param {BlobPart} content */
+function download(name, content) {
+  const href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
+  h("a", { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), REVOKE_MS);
+}
+
+/** @param {string} topic */
+export function publish(topic) {
+  const key = h("input", { placeholder: "null" });
+  const value = h("textarea", { rows: 6 });
+  const lines = h("textarea", { rows: 2 });
+  const partition = h("input", { type: "number", min: "0", placeholder: "chosen from the key" });
+  const result = h("p", { className: "notice good", role: "status", hidden: true });
+  const fields = [field("Key", key), field("Value", value), field("Headers, one KEY=VALUE per line", lines)];
+  dialog(`Publish to ${topic}`, [...fields, field("Partition", partition), result], {
+    label: "Publish",
+    async submit() {
+      result.hidden = true;
+      const record = {
+        key: key.value || null,
+        value: value.value,
+        headers: keyValueLines(lines.value).map(([key, value]) => ({ key, value })),
+        partition: partition.value ? Number(partition.value) : undefined,
+      };
+      const [stored] = (await request("POST", url(["topics", topic, "records"]), { records: [record] })).results;
+      fill(result, `Published to partition ${stored.partition} at offset ${stored.offset}.`).hidden = false;
+      return false;
+    },
+  });
+}

@@ -1,0 +1,197 @@
+// Logins and ACLs. The tests share one secure node and run in order.
+import assert from "node:assert/strict";
+import { generateKeyPairSync, sign } from "node:crypto";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { after, before, test } from "node:test";
+import { click, dialogClosed, field, MARKUP, newPage, page, row, rows, see, seeRows, shoot } from "./browser.js";
+import { Cluster, eventually } from "./cluster.js";
+
+const PASSWORD = "correct hörse";
+const cluster = new Cluster(23192);
+const base = `https://${cluster.http(1)}/`;
+const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+const open = (path) => page.goto(`${base}#/${path}`);
+const denials = () => readFileSync(`${cluster.dir}/node-1/server.log`, "utf8").split("event=denied").length - 1;
+const allow = (user, ...args) => cluster.flotilla("acls", "--add", `--allow-principal=User:${user}`, ...args);
+
+function token(user, seconds = 3600) {
+  const claims = { sub: user, iss: "tests", aud: "flotilla", exp: Math.floor(Date.now() / 1000) + seconds };
+  const signed = [{ alg: "RS256", kid: "1" }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
+  return `${signed}.${sign("sha256", Buffer.from(signed), privateKey).toString("base64url")}`;
+}
+
+async function logIn(bearer, path = "") {
+  await newPage({ ignoreHTTPSErrors: true, colorScheme: "dark" });
+  await open(path);
+  await field("Token").fill(bearer);
+  await click("Log in");
+  await dialogClosed();
+}
+
+async function asAdmin(path, data, method = "POST") {
+  const response = await page.request.fetch(`${base}v1/${path}`, { method, data, headers: { Authorization: `Bearer ${token("CN=admin")}` } });
+  assert.ok(response.ok(), await response.text());
+  return response.json();
+}
+
+/** Submits the open dialog, and expects that an ACL refuses it. */
+async function refused(button, resource) {
+  await click(button);
+  await page.locator("dialog").getByText(`${resource}_AUTHORIZATION_FAILED`).first().waitFor();
+  await click("Close");
+}
+
+before(async () => {
+  await cluster.start("--nodes", "1", "--secure");
+  await cluster.kill();
+  writeFileSync(`${cluster.dir}/jwks.json`, JSON.stringify({ keys: [{ ...publicKey.export({ format: "jwk" }), kid: "1" }] }));
+  const oauth = { "jwks.endpoint.url": `file:${cluster.dir}/jwks.json`, "expected.issuer": "tests", "expected.audience": "flotilla", "clock.skew.seconds": 0 };
+  appendFileSync(`${cluster.dir}/node-1/server.properties`, Object.entries(oauth).map(([key, value]) => `sasl.oauthbearer.${key}=${value}\n`).join(""));
+  await cluster.start("--nodes", "1", "--secure");
+  writeFileSync(`${cluster.dir}/password`, PASSWORD);
+  await cluster.flotilla("users", "--create", "--user=alice", `--password-file=${cluster.dir}/password`);
+  await allow("alice", "--operation=Read", "--topic=visible");
+  await allow("lister", "--operation=Describe", "--cluster");
+  await allow("viewer", "--operation=Describe", "--operation=DescribeConfigs", "--topic=*", "--group=*");
+  await allow("viewer", "--operation=Describe", "--transactional-id=*");
+  await allow("viewer", "--operation=Read", "--key=/config/", "--resource-pattern-type=prefixed");
+  await allow(MARKUP, "--operation=Read", `--group=${MARKUP}`);
+  await newPage({ ignoreHTTPSErrors: true });
+  await asAdmin("topics", { name: "visible" });
+  await asAdmin("topics", { name: "hidden" });
+  await asAdmin("topics/visible/records", { records: [{ value: "first" }] });
+  await eventually(() => asAdmin("groups/billing/offsets", { topic: "visible", offsets: { 0: 0 } }));
+  await eventually(() => asAdmin("groups/workers/receive", { topics: ["visible"] }));
+  await eventually(() => asAdmin("kv/entry?key=/config/rate", { value: "0.19" }, "PUT"));
+  cluster.transactions("payments-1", "hidden", 600_000);
+  await eventually(async () => assert.equal((await asAdmin("transactional-ids/payments-1", undefined, "GET")).state, "Ongoing"));
+});
+
+after(() => cluster.close());
+
+test("a user logs in with a password, sees only what the ACLs allow, and logs out", async () => {
+  assert.equal((await page.request.get(`${base}v1/topics`)).status(), 401);
+  await page.goto(base);
+  await field("User").fill("alice");
+  await field("Password").fill("wrong");
+  await click("Log in");
+  await see("Login failed");
+  await shoot("login");
+  await field("Password").fill(PASSWORD);
+  await click("Log in");
+  await see("Healthy");
+  await see("CLUSTER_AUTHORIZATION_FAILED");
+  await shoot("secure-overview");
+  await open("topics");
+  await see("visible");
+  assert.equal(await rows().count(), 1);
+  await open("topics/visible");
+  await row(/healthy011–/).waitFor();
+  await open("topics/visible/records");
+  await row("first").waitFor();
+  await open("topics/hidden/records");
+  await see("TOPIC_AUTHORIZATION_FAILED");
+  assert.doesNotMatch(await page.evaluate("JSON.stringify([sessionStorage, localStorage])"), /Basic|correct/);
+  await click("Log out");
+  await see("Log in to Flotilla");
+});
+
+test("a token outlasts a reload and serves a tail, and an expired one brings back the form", async () => {
+  await logIn(token("alice"));
+  await open("topics/visible/records");
+  await page.reload();
+  await click("Tail");
+  await see("Tailing");
+  await asAdmin("topics/visible/records", { records: [{ value: "second" }] });
+  await seeRows(1);
+  await click("Log out");
+  await field("Token").fill(token("alice", 10));
+  await click("Log in");
+  await open("topics");
+  await see("Your login has expired");
+  await field("Token").fill(`Bearer ${token(MARKUP)}`);
+  await click("Log in");
+  await see("There are no topics yet");
+  await page.locator("#user").getByText(MARKUP).waitFor();
+});
+
+test("a page that is left open causes no more audit lines", async () => {
+  const cases = [["alice", "", /\/cluster$/], ["alice", "topics", /\/topics$/], ["lister", "groups", /\/groups$/], ["lister", "queues", /\/share-groups$/], ["viewer", "queues/workers", /workers$/]];
+  for (const [user, path, polled] of cases) {
+    await logIn(token(user), path);
+    const polls = async (count) => {
+      for (let i = 0; i < count; i++) await page.waitForResponse(polled);
+    };
+    await polls(2);
+    const before = denials();
+    await polls(2);
+    assert.ok(before > 0);
+    assert.equal(denials(), before, `${user} on ${path}`);
+  }
+});
+
+test("a user without rights gets an empty list or the missing right on each page", async () => {
+  await logIn(token("nobody"));
+  const texts = {
+    queues: "There are no queues yet",
+    "queues/workers": "GROUP_AUTHORIZATION_FAILED",
+    transactions: "No transaction is open",
+    keys: "KEY_AUTHORIZATION_FAILED",
+    "topics/visible/consumers": "TOPIC_AUTHORIZATION_FAILED",
+    security: "CLUSTER_AUTHORIZATION_FAILED",
+    "topics/visible/configs": "TOPIC_AUTHORIZATION_FAILED",
+  };
+  for (const [path, text] of Object.entries(texts)) {
+    await open(path);
+    await see(text);
+    assert.equal(await rows().count(), 0, path);
+  }
+});
+
+test("a user who may only look is refused each action", async () => {
+  await logIn(token("viewer"));
+  await open("topics/visible/configs");
+  await row(/^retention.ms/).getByRole("button", { name: "Edit" }).click();
+  await refused("Save", "TOPIC");
+  await open("topics/visible");
+  await see("healthy");
+  await click("Add partitions");
+  await refused("Add", "TOPIC");
+  await open("topics/visible/records");
+  await field("Search").fill("first");
+  await click("Read");
+  await see("TOPIC_AUTHORIZATION_FAILED");
+  await open("groups/billing");
+  await see("The group has no members");
+  await click("Reset offsets");
+  await field("Reset to").selectOption("An offset");
+  await page.getByLabel("Offset;").fill("1");
+  await refused("Preview", "TOPIC");
+  await click("Delete group");
+  await field("Type the group's name to confirm").fill("billing");
+  await refused("Delete", "GROUP");
+  await open("queues/workers");
+  await see("Failed records are dropped");
+  await click("Redrive dead letters");
+  await field("Dead-letter topic").fill("hidden");
+  await refused("Preview", "GROUP");
+  await open("transactions");
+  await click("payments-1");
+  await refused("Abort transaction", "TRANSACTIONAL_ID");
+  await open("keys");
+  await click("Edit");
+  await refused("Save", "KEY");
+  await click("Delete");
+  await refused("Delete key", "KEY");
+});
+
+test("users and ACLs are listed and filtered", async () => {
+  await logIn(token("lister"));
+  await open("security");
+  await row(/^aliceSCRAM/).waitFor();
+  await row("User:viewerallowreadkeystarts with /config/").waitFor();
+  await row(`User:${MARKUP}`).waitFor();
+  await shoot("security");
+  await page.getByPlaceholder("Filter by name").fill("alice");
+  await seeRows(2);
+});
