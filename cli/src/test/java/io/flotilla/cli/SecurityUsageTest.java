@@ -38,8 +38,8 @@ class SecurityUsageTest {
             users --create --user a --iterations 1                            | 2 | use 4096 to 16384
             users --delete --user a --password-file f                         | 2 | require --create
             configs --describe --entity-type topics --entity-type users       | 2 | only once
-            configs --describe --entity-type topics                           | 1 | --entity-name is missing
-            configs --describe --entity-type topics --entity-default=false    | 1 | --entity-name is missing
+            configs --alter --entity-type topics                              | 1 | --entity-name is missing
+            configs --alter --entity-type topics --entity-default=false       | 1 | --entity-name is missing
             configs --describe --entity-type groups --entity-default          | 1 | groups have no default
             configs --describe --entity-type users --entity-name=             | 2 | non-empty
             configs --alter --entity-type users --add-config max_connections=1          | 1 | --entity-default

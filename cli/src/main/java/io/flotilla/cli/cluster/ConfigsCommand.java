@@ -9,7 +9,10 @@ import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigEntry.Source;
 import io.flotilla.client.ConfigResource;
+import io.flotilla.client.ConsumerGroupListings;
 import io.flotilla.client.OperationResult;
+import io.flotilla.client.ShareGroupListings;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.QuotaKey;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -18,7 +21,10 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -79,7 +85,7 @@ public final class ConfigsCommand implements Callable<Integer> {
     @Option(
             names = "--entity-name",
             paramLabel = "NAME",
-            description = "topic name, broker id, group id, user or client id")
+            description = "topic name, broker id, group id, user or client id; --describe defaults to all")
     private List<String> entityNames = new ArrayList<>();
 
     @Option(names = "--entity-default", description = "the default of all brokers, users or clients")
@@ -105,6 +111,11 @@ public final class ConfigsCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         if (entityTypes.stream().allMatch(type -> type == EntityType.USERS || type == EntityType.CLIENTS)) {
             return action.alter ? alterQuotas(quotaEntity()) : describeQuotas(quotaEntity());
+        }
+        if (action.describe && entityTypes.size() == 1 && entityNames.isEmpty() && !entityDefaults.contains(true)) {
+            try (Admin admin = new Admin(cluster.config(Map.of()))) {
+                return describeEach(admin, resources(admin, entityTypes.get(0)));
+            }
         }
         ConfigResource resource = resource();
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
@@ -265,14 +276,60 @@ public final class ConfigsCommand implements Callable<Integer> {
     }
 
     private int describe(Admin admin, ConfigResource resource) throws Exception {
-        List<ConfigEntry> entries = admin.describeConfigs(resource).stream()
-                .filter(entry -> all || isDynamic(entry.source()))
-                .toList();
+        List<ConfigEntry> entries = entries(admin, resource);
         output.print(
                 spec.commandLine().getOut(),
                 () -> table(entries),
                 () -> entries.stream().map(ConfigsCommand::json).toList());
         return 0;
+    }
+
+    private int describeEach(Admin admin, SortedSet<ConfigResource> resources) throws Exception {
+        Table table = new Table("Entity", "Config", "Value", "Source", "ReadOnly");
+        List<Map<String, Object>> json = new ArrayList<>();
+        for (ConfigResource resource : resources) {
+            String name = resource.equals(ConfigResource.allBrokers()) ? "<default>" : resource.name();
+            for (ConfigEntry entry : entries(admin, resource)) {
+                table.row(name, entry.key(), orDash(entry.value()), entry.source(), entry.readOnly());
+                Map<String, Object> fields = json(entry);
+                fields.put("entity", name);
+                json.add(fields);
+            }
+        }
+        output.print(spec.commandLine().getOut(), () -> table, () -> json);
+        return 0;
+    }
+
+    /** Returns all topics, all existing groups, or the broker defaults and all brokers that are not fenced. */
+    private static SortedSet<ConfigResource> resources(Admin admin, EntityType type) {
+        SortedSet<ConfigResource> resources = new TreeSet<>();
+        switch (type) {
+            case TOPICS -> admin.listTopics().forEach(topic -> resources.add(ConfigResource.topic(topic)));
+            case GROUPS -> {
+                ConsumerGroupListings consumers = admin.groups().listConsumerGroups(List.of());
+                ShareGroupListings shares = admin.shareGroups().listShareGroups();
+                Optional<FlotillaError> error = Stream.concat(consumers.errors().stream(), shares.errors().stream())
+                        .findFirst();
+                if (error.isPresent()) {
+                    throw error.get().exception();
+                }
+                consumers.groups().forEach(listing -> resources.add(ConfigResource.group(listing.group())));
+                shares.memberCounts().keySet().forEach(group -> resources.add(ConfigResource.group(group)));
+            }
+            default -> {
+                resources.add(ConfigResource.allBrokers());
+                admin.describeCluster().brokers().stream()
+                        .filter(broker -> !broker.fenced())
+                        .forEach(broker -> resources.add(ConfigResource.broker(broker.id())));
+            }
+        }
+        return resources;
+    }
+
+    private List<ConfigEntry> entries(Admin admin, ConfigResource resource) {
+        return admin.describeConfigs(resource).stream()
+                .filter(entry -> all || isDynamic(entry.source()))
+                .toList();
     }
 
     private static boolean isDynamic(Source source) {

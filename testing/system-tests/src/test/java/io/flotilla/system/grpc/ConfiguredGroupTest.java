@@ -69,6 +69,25 @@ class ConfiguredGroupTest {
     }
 
     @Test
+    void describeWithoutANameListsEveryEntityOfTheType() {
+        CLUSTER.createTopic("listed", 1);
+        configs(0, "topics --entity-name listed --alter --add-config retention.ms=3600000");
+        configs(0, "brokers --entity-default --alter --add-config num.partitions=2");
+        alter("listed", "share.delivery.count.limit=4");
+        stub.receive(ReceiveRequest.newBuilder()
+                .setGroup("listed")
+                .addTopics("listed")
+                .build());
+
+        assertThat(configs(0, "topics --describe")).containsPattern("listed +retention.ms +3600000 ");
+        assertThat(configs(0, "groups --describe")).containsPattern("listed +share.delivery.count.limit +4 ");
+        assertThat(configs(0, "brokers --describe"))
+                .containsPattern("<default> +num.partitions +2 ")
+                .containsPattern("\n1 +num.partitions +2 ");
+        assertThat(configs(0, "topics --describe --output json")).containsPattern("\"entity\" ?: ?\"listed\"");
+    }
+
+    @Test
     void sessionTimeoutMustExceedTheInheritedHeartbeatInterval() {
         alter("timeouts", "share.session.timeout.ms=501");
 
