@@ -434,7 +434,7 @@ paths:
       summary: Abort the open transaction, and fence its producer
       responses:
         "200":
-          description: Nothing changes if no transaction is open.
+          description: Nothing changes if no transaction is open. One that commits during this request stays committed.
           content: {application/json: {schema: {$ref: "#/components/schemas/Abort"}}}
         default: {$ref: "#/components/responses/Failure"}
   /v1/kv/store:

@@ -3,7 +3,7 @@ import { logIn, loginHeaders } from "./login.js";
 
 /** @typedef {{reason: string, message: string}} Failure */
 /** @typedef {{id: number, endpoint: string, rack: string, fenced: boolean, shutting_down: boolean, cordoned: boolean}} Broker */
-/** @typedef {{node_id: number, endpoint: string, lag: number}} Voter */
+/** @typedef {{node_id: number, endpoint: string, lag: number, last_contact_ms: number}} Voter */
 /** @typedef {{cluster_id: string, brokers: Broker[], quorum?: {leader_id: number, voters: Voter[]}, quorum_error?: Failure}} Cluster */
 /** @typedef {{name: string, partition_count: number, replication_factor: number, offline_partitions: number, under_replicated_partitions: number}} ListedTopic */
 /** @typedef {{index: number, leader: number, leader_epoch: number, replicas: number[], isr: number[], adding: number[]}} Partition */
@@ -51,8 +51,8 @@ export function url(path, query = {}) {
 export async function send(target, init, timeoutMs) {
   const signals = [init.signal, timeoutMs && AbortSignal.timeout(timeoutMs)].filter((signal) => signal instanceof AbortSignal);
   const response = await fetch(target, { ...init, headers: { ...init.headers, ...loginHeaders() }, signal: AbortSignal.any(signals) });
-  const schemes = response.headers.get("WWW-Authenticate");
-  if (response.status !== 401 || !schemes) return response;
+  const schemes = response.headers.get("WWW-Authenticate") ?? "";
+  if (response.status !== 401 || !/Password|Bearer/.test(schemes)) return response;
   await logIn(schemes, async (headers) => {
     const verified = await fetch(url(["principal"]), { headers });
     if (!verified.ok) throw new Error(`Login failed: ${(await verified.json()).error.message.replace(/^authentication failed: /, "")}`);

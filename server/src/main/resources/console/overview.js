@@ -10,6 +10,8 @@ import { Table } from "./table.js";
 /** @typedef {{path: string, failure: string, log_bytes: number, free_bytes: number}} LogDir */
 /** @typedef {{broker_id: number, messages_in: number, bytes_in: number, bytes_out: number}} Traffic */
 
+const SILENT_MS = 5000;
+
 /** @param {Page} page */
 export function showOverview(page) {
   const id = muted("");
@@ -25,7 +27,7 @@ export function showOverview(page) {
     ],
     "No broker has registered.",
   );
-  /** @type {Table<Voter & {active: boolean, down: boolean}>} */
+  /** @type {Table<Voter & {active: boolean, fenced: boolean}>} */
   const voters = new Table(
     [
       ["ID", (voter) => voter.node_id],
@@ -50,19 +52,23 @@ export function showOverview(page) {
       (cluster.quorum?.voters ?? []).map((voter) => ({
         ...voter,
         active: voter.node_id === cluster.quorum?.leader_id,
-        down: cluster.brokers.some((broker) => broker.id === voter.node_id && broker.fenced),
+        fenced: cluster.brokers.some((broker) => broker.id === voter.node_id && broker.fenced),
       })),
     );
   });
 }
 
+/** The active controller hears from a live follower several times a second. @param {Voter} voter */
+const isSilent = (voter) => voter.last_contact_ms > SILENT_MS;
+
 /** @param {Cluster} cluster */
 const isLeaderless = ({ quorum_error: error }) => error !== undefined && error.reason !== "CLUSTER_AUTHORIZATION_FAILED";
 
-/** @param {Voter & {active: boolean, down: boolean}} voter */
-function voterRole({ active, down, lag }) {
-  if (active) return badge("good", "active controller");
-  if (lag) return down ? badge("bad", "down") : badge("warn", "follower, behind");
+/** @param {Voter & {active: boolean, fenced: boolean}} voter */
+function voterRole(voter) {
+  if (voter.active) return badge("good", "active controller");
+  if (isSilent(voter) || (voter.fenced && voter.lag)) return badge("bad", "down");
+  if (voter.lag) return badge("warn", "follower, behind");
   return badge("muted", "follower");
 }
 
@@ -81,8 +87,10 @@ function summarize(cluster, topics, health, stats) {
   const under = sum((topic) => topic.under_replicated_partitions);
   const fenced = cluster.brokers.filter((broker) => broker.fenced).length;
   const leaderless = isLeaderless(cluster);
+  const silent = (cluster.quorum?.voters ?? []).filter((voter) => isSilent(voter) && !cluster.brokers.some(({ id }) => id === voter.node_id)).length;
   const problems = [
     leaderless && "no active controller",
+    silent > 0 && `${plural(silent, "controller")} down`,
     offline > 0 && `${plural(offline, "partition")} offline`,
     fenced > 0 && `${plural(fenced, "broker")} down`,
     under > 0 && `${plural(under, "partition")} under-replicated`,

@@ -38,13 +38,14 @@ export function decode(base64, view, schema) {
   const plain = printable(truncated ? data.subarray(0, data.findLastIndex((byte) => byte < 0x80 || byte >= 0xc0)) : data);
   const auto = view === "auto";
   const json = (view === "json" || (auto && /^\s*[[{]/.test(plain ?? ""))) && indent(text(base64));
-  if (json) return { encoding: "JSON", text: json, truncated };
+  if (json) return { encoding: "JSON", text: json, truncated: truncated || text(base64).length > SHOWN_CHARS_MAX };
   let problem = view === "json" ? "not JSON" : undefined;
   // A line feed is also the tag of field 1, with which most messages start.
   if (view === "protobuf" || view.startsWith(MESSAGE_VIEW) || (auto && (plain === undefined || plain.startsWith("\n")))) {
     try {
       if (truncated) throw new Error(`it is larger than ${bytes(DECODED_BYTES_MAX)}`);
-      return { encoding: "protobuf", text: protobufText(data, schema, view.slice(MESSAGE_VIEW.length)), truncated };
+      const fields = protobufText(data, schema, view.slice(MESSAGE_VIEW.length));
+      if (fields || !auto) return { encoding: "protobuf", text: fields, truncated };
     } catch (error) {
       if (!auto) problem = `not shown as protobuf: ${error instanceof Error && error.message}`;
     }

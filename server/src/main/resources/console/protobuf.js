@@ -134,6 +134,7 @@ export function protobufText(data, schema, type = "") {
 /** Confluent's serializers write a zero byte, a schema id and a list of message indexes first. @param {Uint8Array} data */
 function withoutRegistryHeader(data) {
   if (data[0] !== 0 || data.length < 7) return data;
+  if (data.subarray(1, 5).every((byte) => byte === 0)) return data; // ids start at 1; this is a small integer
   const reader = new Reader(data.subarray(5), { left: DEPTH_MAX });
   for (let indexes = reader.varint() >> 1n; indexes > 0n; indexes--) reader.value(0, VARINT);
   return reader.data.subarray(reader.position);

@@ -9,7 +9,22 @@ import { ApiError, get, send, url } from "./api.js";
 export const PAGE_RECORDS = 100;
 const RANGE_RECORDS_MAX = 10_000;
 const RANGE_BYTES_MAX = 32 << 20;
-const RECONNECT_MS = 1000;
+const RETRY_MS = 1000;
+
+/**
+ * Repeats a read while the user is over a quota. Starting again would incur the same debt again.
+ * @param {string[]} path @param {Query} query @param {AbortSignal} signal
+ */
+async function read(path, query, signal) {
+  for (;;) {
+    try {
+      return await get(path, query, signal);
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 429)) throw error;
+    }
+    await new Promise((resume) => setTimeout(resume, RETRY_MS));
+  }
+}
 
 /** Steps through a topic, forwards from a start or backwards from its newest records. */
 export class TopicReader {
@@ -43,7 +58,7 @@ export class TopicReader {
   /** How many offsets lie between the start and the end. @param {AbortSignal} signal */
   async size(signal) {
     /** @param {Query} query @returns {Promise<Offsets>} */
-    const find = (query) => get(["topics", this.topic, "offsets"], { ...this.scope, ...query }, signal);
+    const find = (query) => read(["topics", this.topic, "offsets"], { ...this.scope, ...query }, signal);
     const { offset, ...start } = this.start ?? {};
     const [starts, ends] = await Promise.all([find(start), find({ position: "latest" })]);
     return Object.entries(ends.offsets).reduce((sum, [index, end]) => sum + Math.max(0, end - Number(offset ?? starts.offsets[index] ?? 0)), 0);
@@ -60,7 +75,7 @@ export class TopicReader {
       ...(this.#cursor && { end_cursor: this.#cursor }),
     };
     /** @type {{cursor: string, end_cursor: string, records: number, at_start: boolean}} */
-    const range = await get(["topics", this.topic, "newest"], query, signal);
+    const range = await read(["topics", this.topic, "newest"], query, signal);
     /** @type {RecordPage} */
     let page = { records: [], cursor: range.cursor, at_end: range.records === 0 };
     const records = [];
@@ -75,7 +90,7 @@ export class TopicReader {
   /** @param {Query} range @param {number} size @param {AbortSignal} signal @returns {Promise<RecordPage>} */
   #page(range, size, signal) {
     const query = { ...this.scope, ...range, encoding: "base64", max_records: String(size), ...(this.contains && { contains: this.contains }) };
-    return get(["topics", this.topic, "records"], query, signal);
+    return read(["topics", this.topic, "records"], query, signal);
   }
 }
 
@@ -104,7 +119,7 @@ export async function tail(topic, scope, signal, listener) {
       if (error instanceof ApiError && error.status !== 503) throw error;
     }
     if (!signal.aborted) listener.onConnected(false);
-    await new Promise((resume) => setTimeout(resume, RECONNECT_MS));
+    await new Promise((resume) => setTimeout(resume, RETRY_MS));
   }
 }
 

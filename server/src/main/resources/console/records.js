@@ -33,6 +33,8 @@ class RecordBrowser {
   status = h("span", { className: "muted", role: "status" });
   /** @type {StoredRecord[]} */
   records = [];
+  /** @type {WeakMap<StoredRecord["headers"], {version: number, key: HTMLElement, value: HTMLElement}>} */
+  previews = new WeakMap();
   /** @type {TopicReader | undefined} */
   reader;
   /** The offsets that the current search has to cover; 0 while that is unknown. */
@@ -52,8 +54,8 @@ class RecordBrowser {
         ["Time", (record) => time(record.timestamp_ms), "nowrap"],
         ["Partition", (record) => record.partition, "number"],
         ["Offset", (record) => record.offset, "number"],
-        ["Key", (record) => preview(record.key, decoding.key.value, decoding.schema), "key"],
-        ["Value", (record) => div("", preview(record.value, decoding.value.value, decoding.schema), headers(record)), "wide"],
+        ["Key", (record) => this.cells(record).key, "key"],
+        ["Value", (record) => this.cells(record).value, "wide"],
         ["", (record) => button("Open", () => showRecord(topic, record, decoding), "link"), "number"],
       ],
       "No records.",
@@ -118,7 +120,11 @@ class RecordBrowser {
         Object.assign(this.progress, { hidden: !reader.contains, max: Math.max(1, this.total), value: reader.scanned });
       }
     });
-    if (!finished) return;
+    if (!finished) {
+      // The reader keeps its position after a failure.
+      if (this.reader === reader && this.stopButton.hidden) Object.assign(this.more, { textContent: "Retry", hidden: false });
+      return;
+    }
     const end = reader.start ? "reached the end" : "reached the oldest";
     this.status.textContent = `${this.summary(reader)}${reader.atEnd ? `; ${end}` : ""}.`;
     this.more.textContent = reader.contains ? "Search further" : reader.start ? "Read more" : "Older";
@@ -132,6 +138,7 @@ class RecordBrowser {
   }
 
   async tail() {
+    this.reader = undefined;
     const wanted = this.search.value.toLowerCase();
     let scheduled = false;
     const stopped = await this.run("Connecting…", (signal) =>
@@ -172,6 +179,17 @@ class RecordBrowser {
     this.page.alert.show(error);
     if (error) this.status.textContent = "";
     return !error;
+  }
+
+  /** Decodes a record once, although a tail renders it many times. Its copies share the headers. @param {StoredRecord} record */
+  cells(record) {
+    const { key, value, schema, version } = this.decoding;
+    let cells = this.previews.get(record.headers);
+    if (cells?.version !== version) {
+      cells = { version, key: preview(record.key, key.value, schema), value: div("", preview(record.value, value.value, schema), headers(record)) };
+      this.previews.set(record.headers, cells);
+    }
+    return cells;
   }
 
   /** @param {number} [page] */

@@ -17,8 +17,8 @@ export function redrive(group, configuredTopic) {
 
   async function preview() {
     const name = topic.value.trim();
-    const plan = { topic: name, steps: /** @type {Step[]} */ ([]), records: 0, gone: 0, left: 0 };
     const skips = skipGone.checked;
+    const plan = { topic: name, skips, steps: /** @type {Step[]} */ ([]), records: 0, gone: 0, left: 0 };
     /** @param {object} range @returns {Promise<Result>} */
     const dryRun = (range) => request("POST", target, { topic: name, dry_run: true, ...range });
     let covered = 0;
@@ -65,6 +65,9 @@ export function redrive(group, configuredTopic) {
     async apply(plan) {
       // A finished step is removed, so that a retry after an error does not repeat it.
       for (let [step] = plan.steps; step; [step] = plan.steps) {
+        if (!plan.skips && (await request("POST", target, { topic: plan.topic, dry_run: true, ...step })).gone_offsets.length) {
+          throw new Error("Some of the records were deleted after the preview. Preview the redrive again.");
+        }
         /** @type {Result} */
         const { next_offset: next } = await request("POST", target, { topic: plan.topic, ...step });
         if (next <= step.offset) throw new Error(`Partition ${step.partition} of ${plan.topic} is not readable now. Try again.`);

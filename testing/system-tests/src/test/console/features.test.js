@@ -50,8 +50,14 @@ test("a queue shows its depth and dead letters, which are redriven after a previ
   await page.goBack();
   await stat("Dead-lettered", "3");
 
+  await click("Redrive dead letters");
+  await click("Preview");
+  await see("3 records will be delivered again");
   writeFileSync(`${cluster.dir}/delete.json`, JSON.stringify({ version: 1, partitions: [{ topic: "emails", partition: 0, offset: 1 }] }));
   await cluster.flotilla("delete-records", `--offset-json-file=${cluster.dir}/delete.json`);
+  await click("Apply");
+  await see("deleted after the preview");
+  await click("Close");
   await click("Redrive dead letters");
   await click("Preview");
   await see("The redrive stops at a record that retention has deleted");

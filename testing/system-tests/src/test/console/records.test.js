@@ -215,6 +215,30 @@ test("malformed, deeply nested and oversized values are shown within the limits"
   await row(/json.*JSON\[/).waitFor();
 });
 
+test("a small integer is not taken for protobuf, and JSON that is cut off says so", async () => {
+  await cluster.api("topics", { name: "lookalikes", partitions: 1 });
+  const indented = JSON.stringify(Array.from({ length: 2000 }, (_, id) => ({ id })), null, 8);
+  await cluster.api("topics/lookalikes/records", { records: [{ key: "long", ...binary([0, 0, 0, 0, 0, 0, 8, 9]) }, { key: "indented", value: indented }] });
+  await open("lookalikes");
+  await row(/long.*hex00 00 00 00 00 00 08 09/).waitFor();
+  await openRecord("indented");
+  await see("Only the start is shown");
+  await click("Close");
+});
+
+test("a read waits out a quota, and can be retried after an error", async () => {
+  const refusals = [{ status: 429, reason: "THROTTLING_QUOTA_EXCEEDED" }, { status: 503, reason: "LEADER_NOT_AVAILABLE" }];
+  await page.route(/lookalikes\/records\?/, (route) => {
+    const refusal = refusals.shift();
+    return refusal ? route.fulfill({ status: refusal.status, json: { error: { reason: refusal.reason, message: "refused" } } }) : route.continue();
+  });
+  await click("Read");
+  await see("LEADER_NOT_AVAILABLE");
+  await click("Retry");
+  await seeKeys(["indented", "long"]);
+  await page.unrouteAll();
+});
+
 test("a published record appears in the tail as text, also after a restart of the broker", async () => {
   await open("orders");
   await click("Tail");

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -31,7 +32,11 @@ final class TopicConsumersRoute {
 
     private static final int CONCURRENT_GROUPS = 25;
 
+    /** No further groups are described after this time, so that a hung coordinator cannot hold up the response. */
+    private static final long DESCRIBE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final ApiCall call;
+    private final long startNanos;
     private final List<Reader> readers = new ArrayList<>();
     private boolean complete = true;
 
@@ -40,6 +45,7 @@ final class TopicConsumersRoute {
 
     private TopicConsumersRoute(ApiCall call) {
         this.call = call;
+        this.startNanos = call.clock().nanos();
     }
 
     static void list(ApiCall call) {
@@ -84,7 +90,8 @@ final class TopicConsumersRoute {
             Iterator<List<String>> chunks,
             Function<String, CompletableFuture<Optional<Reader>>> describe,
             Runnable next) {
-        if (!chunks.hasNext()) {
+        if (!chunks.hasNext() || call.clock().nanos() - startNanos >= DESCRIBE_NANOS) {
+            complete &= !chunks.hasNext();
             next.run();
             return;
         }
