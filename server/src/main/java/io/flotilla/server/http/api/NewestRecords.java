@@ -20,6 +20,12 @@ final class NewestRecords {
 
     private static final int GROWTH = 4;
 
+    /** Above {@link #GROWTH}, so that the reads close in on large records that lie before a long gap. */
+    private static final int SHRINKAGE = 8;
+
+    /** For one round of reads, unless the selection itself may be larger. */
+    private static final long ROUND_BYTES_MAX = 4 << 20;
+
     /** For one round of reads, over all partitions. */
     private static final int ROUND_OFFSETS_MAX = 100_000;
 
@@ -30,7 +36,11 @@ final class NewestRecords {
     record Entry(long offset, long timestampMs, int bytes) {}
 
     /** The offsets from {@code start} up to, but not including, {@code end}. */
-    record Range(long start, long end) {}
+    record Range(long start, long end) {
+        long offsets() {
+            return end - start;
+        }
+    }
 
     /**
      * The newest records, as far as they are known.
@@ -87,7 +97,19 @@ final class NewestRecords {
         suffix.entries.addAll(Lists.reverse(entries));
         suffix.atLogStart = range.start() == 0 || start > range.start();
         suffix.start = Math.max(range.start(), Math.min(start, range.end()));
-        suffix.nextReadOffsets = (range.end() - range.start()) * GROWTH;
+        suffix.nextReadOffsets = range.offsets() * GROWTH;
+    }
+
+    /** Whether reads that have returned this many bytes must be cancelled. Reads of single offsets never are. */
+    boolean isTooLarge(Map<Integer, Range> reads, long bytes) {
+        return bytes > Math.max(ROUND_BYTES_MAX, bytesMax)
+                && reads.values().stream().anyMatch(range -> range.offsets() > 1);
+    }
+
+    /** Makes the next reads shorter than these, which were cancelled. */
+    void shorten(Map<Integer, Range> reads) {
+        reads.forEach((partition, range) ->
+                Objects.requireNonNull(suffixes.get(partition)).nextReadOffsets = range.offsets() / SHRINKAGE);
     }
 
     Selection select() {

@@ -3,6 +3,7 @@ package io.flotilla.server.http.api;
 import io.flotilla.broker.network.CallMemory;
 import io.flotilla.gateway.consume.EncodedRecord;
 import io.flotilla.gateway.consume.ResponseSink;
+import io.flotilla.gateway.consume.StreamSession;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.security.QuotaKey;
@@ -12,7 +13,6 @@ import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.api.NewestRecords.Entry;
-import io.flotilla.server.http.api.NewestRecords.Range;
 import io.flotilla.server.http.api.NewestRecords.Selection;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** Returns the cursors between which a topic's newest records lie. Each step runs after the previous one has ended. */
@@ -44,6 +45,11 @@ final class NewestRoute {
     private final long startNanos;
     private int entries;
 
+    /** The result so far; null until a round of reads has completed. The timeout reads it on another thread. */
+    private volatile @Nullable Result progress;
+
+    private record Result(Selection selection, Cursor end) {}
+
     private NewestRoute(ApiCall call) {
         this.call = call;
         this.request = ReadRoute.request(call, false);
@@ -55,8 +61,17 @@ final class NewestRoute {
 
     static void find(ApiCall call) {
         NewestRoute route = new NewestRoute(call);
-        call.exchange().every(TIMEOUT_MS, () -> call.exchange().fail(new HttpException(ReadRoute.timedOut())));
+        call.exchange().every(TIMEOUT_MS, route::onTimeout);
         ReadRoute.withTopic(call, route.request, topic -> route.start(topic.id()));
+    }
+
+    private void onTimeout() {
+        Result result = progress;
+        if (result == null) {
+            call.exchange().fail(new HttpException(ReadRoute.timedOut()));
+        } else {
+            call.execute(() -> respond(result.selection(), result.end()));
+        }
     }
 
     private void start(TopicId topic) {
@@ -65,7 +80,7 @@ final class NewestRoute {
             selectBefore(given);
             return;
         }
-        call.then(read(request.clone().setPosition(Position.POSITION_LATEST), null), latest -> {
+        call.then(read(request.clone().setPosition(Position.POSITION_LATEST), null, bytes -> false), latest -> {
             Cursor end = ReadRoute.newCursor(request, topic);
             end.advance(latest.startOffsets);
             selectBefore(end);
@@ -73,13 +88,13 @@ final class NewestRoute {
     }
 
     private void selectBefore(Cursor end) {
-        round(new NewestRecords(end.offsets(), recordsMax, bytesMax), end, true);
+        NewestRecords newest = new NewestRecords(end.offsets(), recordsMax, bytesMax);
+        round(newest, newest.select(), end);
     }
 
-    private void round(NewestRecords newest, Cursor end, boolean first) {
-        Selection selection = newest.select();
+    private void round(NewestRecords newest, Selection selection, Cursor end) {
         boolean atLimit = entries >= ENTRIES_MAX || call.clock().nanos() - startNanos >= ROUNDS_NANOS;
-        if (selection.nextReads().isEmpty() || (atLimit && !first)) {
+        if (selection.nextReads().isEmpty() || (atLimit && progress != null)) {
             respond(selection, end);
             return;
         }
@@ -89,14 +104,23 @@ final class NewestRoute {
             read.putOffsets(partition, range.start());
             ends.put(partition, range.end());
         });
-        call.then(read(read, ends), scan -> {
-            for (Map.Entry<Integer, Range> next : selection.nextReads().entrySet()) {
-                Range range = next.getValue();
-                List<Entry> found = scan.entries.getOrDefault(next.getKey(), List.of());
-                newest.add(next.getKey(), range, scan.startOffsets.getOrDefault(next.getKey(), range.start()), found);
-                entries += found.size();
+        call.then(read(read, ends, bytes -> newest.isTooLarge(selection.nextReads(), bytes)), scan -> {
+            entries += scan.entries.values().stream().mapToInt(List::size).sum();
+            if (scan.cancelled) {
+                newest.shorten(selection.nextReads());
+                round(newest, newest.select(), end);
+                return;
             }
-            round(newest, end, false);
+            selection
+                    .nextReads()
+                    .forEach((partition, range) -> newest.add(
+                            partition,
+                            range,
+                            scan.startOffsets.getOrDefault(partition, range.start()),
+                            scan.entries.getOrDefault(partition, List.of())));
+            Selection next = newest.select();
+            progress = new Result(next, end);
+            round(newest, next, end);
         });
     }
 
@@ -110,10 +134,11 @@ final class NewestRoute {
         });
     }
 
-    private CompletableFuture<Scan> read(ReadRequest.Builder read, @Nullable Map<Integer, Long> ends) {
-        Scan scan = new Scan();
-        ReadRoute.open(call, read, ends, scan);
-        return scan.done;
+    private CompletableFuture<Scan> read(
+            ReadRequest.Builder read, @Nullable Map<Integer, Long> ends, LongPredicate isTooLarge) {
+        Scan scan = new Scan(isTooLarge);
+        StreamSession session = ReadRoute.open(call, read, ends, scan);
+        return scan.done.whenComplete((result, failure) -> session.cancel());
     }
 
     /** Keeps the position and size of each record of a read. Confined to the read's loop until it is done. */
@@ -121,19 +146,34 @@ final class NewestRoute {
         final CompletableFuture<Scan> done = new CompletableFuture<>();
         final Map<Integer, Long> startOffsets = new TreeMap<>();
         final Map<Integer, List<Entry>> entries = new TreeMap<>();
+        boolean cancelled;
+        private final LongPredicate isTooLarge;
+        private long bytesRead;
+
+        Scan(LongPredicate isTooLarge) {
+            this.isTooLarge = isTooLarge;
+        }
 
         @Override
         public boolean isReady() {
-            return true;
+            return !cancelled;
         }
 
         @Override
         public void send(ReadResponse response) {
+            if (cancelled) {
+                return;
+            }
             response.getNextOffsetsMap().forEach(startOffsets::putIfAbsent);
             response.getRecordsList().forEach(record -> add(record, record.getSerializedSize()));
             EncodedRecord.in(response).ifPresent(record -> add(record.fields(), record.sizeBytes()));
             call.recordQuota(QuotaKey.Type.CONSUMER_BYTE_RATE, response.getSerializedSize());
             call.memory().charge((long) ENTRY_HEAP_BYTES * response.getRecordsCount());
+            bytesRead += response.getSerializedSize();
+            if (isTooLarge.test(bytesRead)) {
+                cancelled = true;
+                done.complete(this);
+            }
         }
 
         private void add(ConsumedRecord record, int bytes) {

@@ -3,8 +3,10 @@ package io.flotilla.server.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.server.http.api.NewestRecords.Entry;
+import io.flotilla.server.http.api.NewestRecords.Range;
 import io.flotilla.server.http.api.NewestRecords.Selection;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +16,10 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class NewestRecordsTest {
+    private static final int MIB = 1 << 20;
+
+    private long bytesRead;
+
     private record Log(long start, long end, List<Entry> entries) {
         List<Entry> between(long from, long to) {
             return entries.stream()
@@ -83,19 +89,56 @@ class NewestRecordsTest {
         assertThat(selection.atStart()).isFalse();
     }
 
-    private static Selection select(List<Log> logs, NewestRecords newest) {
+    @Test
+    void fewLargeRecordsAreReadFromEachPartition() {
+        List<Log> logs = Collections.nCopies(12, new Log(0, 100, largeRecords(100)));
+        Map<Integer, Long> ends = new TreeMap<>();
+        logs.forEach(log -> ends.put(ends.size(), log.end()));
+
+        assertThat(select(logs, new NewestRecords(ends, 100, MIB)).records()).isEqualTo(1);
+        assertThat(bytesRead).isBetween(12L * MIB, 32L * MIB);
+    }
+
+    @Test
+    void fewLargeRecordsAreReadBeforeALongGap() {
+        var log = new Log(0, 1_000_000, largeRecords(50_000));
+
+        Selection selection = select(List.of(log), new NewestRecords(Map.of(0, log.end()), 100, MIB));
+
+        assertThat(selection.startOffsets()).containsEntry(0, 49_999L);
+        assertThat(bytesRead).isBetween(1L * MIB, 100L * MIB);
+    }
+
+    private static List<Entry> largeRecords(int count) {
+        return LongStream.range(0, count)
+                .mapToObj(offset -> new Entry(offset, offset, MIB))
+                .toList();
+    }
+
+    private Selection select(List<Log> logs, NewestRecords newest) {
         Selection selection = newest.select();
         for (; !selection.nextReads().isEmpty(); selection = newest.select()) {
-            selection.nextReads().forEach((partition, range) -> {
-                Log log = logs.get(partition);
-                newest.add(
-                        partition,
-                        range,
-                        Math.max(log.start(), range.start()),
-                        log.between(range.start(), range.end()));
-            });
+            read(logs, newest, selection.nextReads());
         }
         return selection;
+    }
+
+    private void read(List<Log> logs, NewestRecords newest, Map<Integer, Range> reads) {
+        long bytesBefore = bytesRead;
+        for (var read : reads.entrySet()) {
+            Range range = read.getValue();
+            for (Entry entry : logs.get(read.getKey()).between(range.start(), range.end())) {
+                bytesRead += entry.bytes();
+                if (newest.isTooLarge(reads, bytesRead - bytesBefore)) {
+                    newest.shorten(reads);
+                    return;
+                }
+            }
+        }
+        reads.forEach((partition, range) -> {
+            Log log = logs.get(partition);
+            newest.add(partition, range, Math.max(log.start(), range.start()), log.between(range.start(), range.end()));
+        });
     }
 
     /** Of different lengths, rates and densities; some are empty, or start above 0. */

@@ -195,6 +195,30 @@ class HttpApiTest {
         call(400, to(2, "/v1/topics/newest/newest?max_records=10001"));
     }
 
+    @Test
+    void newestLargeRecordsAreEachFoundOnce() throws Exception {
+        String records = topic("newest-large", 2);
+        String padding = "x".repeat(900_000);
+        for (int i = 0; i < 24; i++) {
+            post(
+                    200,
+                    2,
+                    records,
+                    "{'records':[{'partition':%d,'timestamp_ms':%d,'value':'%02d%s'}]}"
+                            .formatted(i % 2, RECENT_MS + i, i, padding));
+        }
+
+        String end = "";
+        for (int i = 23; i >= 0; i--) {
+            JsonNode newest = get(3, "/v1/topics/newest-large/newest?max_bytes=1" + end);
+            assertThat(between(records, newest))
+                    .extracting(value -> Integer.parseInt(value.substring(0, 2)))
+                    .containsExactly(i);
+            assertThat(newest.get("at_start").asBoolean()).isEqualTo(i == 0);
+            end = "&end_cursor=" + newest.get("cursor").asText();
+        }
+    }
+
     private static List<String> between(String records, JsonNode range) throws Exception {
         JsonNode page = get(
                 3,
