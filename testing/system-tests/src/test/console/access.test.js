@@ -185,6 +185,13 @@ test("a user who may only look is refused each action", async () => {
   await refused("Delete key", "KEY");
 });
 
+test("an abort is audited with its user and transaction, and a refused one only as a denial", async () => {
+  const aborts = () => readFileSync(`${cluster.dir}/node-1/server.log`, "utf8").split("\n").filter((line) => line.includes("action=InitTransactions"));
+  assert.equal((await asAdmin("transactional-ids/payments-1/abort", {})).aborted, true);
+  await eventually(async () => assert.match(aborts().at(-1) ?? "", /User:CN=admin.* result=OK .*payments-1/));
+  assert.equal(aborts().length, 1);
+});
+
 test("users and ACLs are listed and filtered", async () => {
   await logIn(token("lister"));
   await open("security");

@@ -1,5 +1,7 @@
 package io.flotilla.server.http.api;
 
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.DescribeTransactionRequest;
 import io.flotilla.proto.v1.DescribeTransactionResponse;
 import io.flotilla.proto.v1.InitTransactionsRequest;
@@ -41,9 +43,12 @@ final class TransactionRoutes {
                     .setTransactionalId(call.resource())
                     .setTimeoutMs(found.getTimeoutMs())
                     .build();
-            call.then(
-                    call.backend().transactions().init(request, call.lookup()),
-                    fenced -> call.respond(json -> json.writeBooleanField("aborted", true)));
+            var result = call.backend().transactions().init(request, call.lookup());
+            // A denial has its own audit line.
+            if (call.allows(AclOperation.WRITE, Resource.transactionalId(call.resource()))) {
+                result = call.exchange().security().authorizer().audit().change(call.caller(), request, result);
+            }
+            call.then(result, fenced -> call.respond(json -> json.writeBooleanField("aborted", true)));
         });
     }
 
