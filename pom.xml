@@ -39,6 +39,8 @@
     <flotilla.root>${maven.multiModuleProjectDirectory}</flotilla.root>
     <!-- Test JVMs are too short-lived to benefit from C2. -->
     <test.jvm.arguments>-Xmx1g -XX:TieredStopAtLevel=1</test.jvm.arguments>
+    <!-- The JVMs that run a module's test classes. Modules with many tests use two. -->
+    <test.forks>1</test.forks>
     <!-- For each test and lifecycle method without a @Timeout. Long runs raise it: -Dtest.timeout=12h. -->
     <test.timeout>10m</test.timeout>
     <test.excluded.tags>process,chaos</test.excluded.tags>
@@ -186,7 +188,9 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${test.jvm.arguments}</argLine>
+            <!-- Without C2 the code cache is 48 MB, which a cluster and Kafka's clients fill. -->
+            <argLine>-XX:ReservedCodeCacheSize=240m ${test.jvm.arguments}</argLine>
+            <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
@@ -296,6 +300,11 @@
                 <!-- Each javac exits before the optimizing compiler pays off. -->
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:ReservedCodeCacheSize=128m</arg>
+                <arg>-J-XX:+UseSerialGC</arg>
+                <arg>-J-Xms512m</arg>
+                <!-- Only Linux has the second option. -->
+                <arg>-J-XX:+IgnoreUnrecognizedVMOptions</arg>
+                <arg>-J-XX:+UseTransparentHugePages</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>

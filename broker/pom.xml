@@ -11,6 +11,10 @@
   <artifactId>flotilla-broker</artifactId>
   <description>Partition logs, in-sync replication, and the public RPC services.</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-model</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

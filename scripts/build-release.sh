@@ -55,6 +55,10 @@ compile() {
 }
 
 require_build
+# The compatibility check and an upgrade test may need the same release at once.
+mkdir -p "${old%/*}"
+exec 9>"$old.lock"
+if command -v flock >/dev/null; then flock 9; fi
 if ! [ -d "$old/lib" ] || ! [ -f "$old/LICENSE" ]; then compile >&2; fi
 if $image; then FLOTILLA_LIB=$old/lib "$old/scripts/build-image.sh" --tag flotilla:release >&2; fi
 say "$old"

@@ -81,17 +81,26 @@ seeds=${seeds:-20}
 [[ $seeds =~ ^[1-9][0-9]*$ ]] || die "--seeds $seeds: must be a number, 1 or more"
 
 cd "$FLOTILLA_ROOT"
-log=target/test.log checked=target/checked
-held=true timings=()
+log=target/test.log checked=target/checked timings=target/test-timings.txt
+held=true
 
 # step NAME COMMAND...: runs the command unless an earlier step has failed, and records its time.
 step() {
   local name=$1 started=$SECONDS result=''
   shift
-  $held || { timings+=("      -  $name: not run"); return 0; }
+  $held || { say "      -  $name: not run" >>"$timings"; return 0; }
   say "$name"
   "$@" || held=false result=': FAILED'
-  timings+=("$(printf '%5d s  %s' $((SECONDS - started)) "$name$result")")
+  printf '%5d s  %s\n' $((SECONDS - started)) "$name$result" >>"$timings"
+}
+
+# lane FUNCTION: runs a function of steps in a subshell, whose status is whether they held.
+lane() { ("$1" && $held); }
+
+# together FIRST SECOND: runs two lanes at once; SECOND reads what FIRST writes to descriptor 4. They form a pipeline,
+# because Ctrl-C would not stop a background job.
+together() {
+  { lane "$1" 4>&1 >&3 | lane "$2" >&3; } 3>&1 || held=false
 }
 
 logged() { "$@" 2>&1 | tee -a "$log"; }
@@ -120,6 +129,8 @@ progress() {
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then
       say "${BASH_REMATCH[2]} ${BASH_REMATCH[1]}"
+      # The last module depends on all jars. See checks_of_jars.
+      if [ "${BASH_REMATCH[1]}" = flotilla-system-tests ]; then say packaged >&4; fi
     elif [[ $line =~ $story ]]; then
       say "    $line"
     elif [[ $line == '[INFO]'* || $line == '[WARNING]'* ]]; then
@@ -163,8 +174,8 @@ report_times() {
   for report in {.,testing}/*/target/surefire-reports/TEST-*.xml; do
     [ ! -f "$report" ] || printf '%5d s  %s\n' "$(count time "$report")" "$(basename "${report#*/TEST-io.flotilla.}" .xml)"
   done | sort -rn | awk 'NR <= 20'
-  say "steps:"
-  printf '%s\n' "${timings[@]}"
+  say "steps (some overlap):"
+  cat "$timings"
   printf '%5d s  total\n' "$SECONDS"
 }
 
@@ -254,9 +265,30 @@ build_and_test() {
   return $status
 }
 
+checks_of_scripts() {
+  step "scripts" lint_scripts
+  if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
+}
+
+checks_of_format() { step "format" check_format; }
+
+checks_of_maven() { step "build and tests" build_and_test; }
+
+# These only compute, so they use the CPU time that the system tests leave while they wait.
+checks_of_jars() {
+  read -r _ || held=false
+  renice -n 19 -p "$BASHPID" >/dev/null
+  step "compatibility with the releases" logged scripts/check-compatibility.sh
+  $full || return 0
+  step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"
+  step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
+  step "simulator: kv" logged scripts/simulate.sh --kv --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
+}
+
 ensure_tools
 mkdir -p "${log%/*}"
 : >"$log"
+: >"$timings"
 rm -rf {.,testing}/*/target/surefire-reports
 say "JDK $(java_major): $(java_command); the whole output is in $log"
 if [ -n "$share" ]; then
@@ -266,16 +298,10 @@ fi
 step "tools" install_tools
 if $full; then step "examples" logged scripts/check-examples.sh; fi
 if $containers; then step "container engine" start_engine; fi
-step "scripts" lint_scripts
-if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
-step "format" check_format
-step "build and tests" build_and_test
-step "compatibility with the releases" logged scripts/check-compatibility.sh
+together checks_of_scripts checks_of_format
+together checks_of_maven checks_of_jars
 if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
 if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
-if $full; then step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"; fi
-if $full; then step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"; fi
-if $full; then step "simulator: kv" logged scripts/simulate.sh --kv --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"; fi
 if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}" "${mutant_options[@]}"; fi
 # About half of them are caught in this time.
 if $mutants && ! $all; then step "mutants for 3.5 minutes" logged scripts/mutants.sh --minutes 3.5 --least 15; fi

@@ -15,8 +15,7 @@
   <properties>
     <skipProcessTests>false</skipProcessTests>
     <test.process.tags>process</test.process.tags>
-    <!-- The load generators run for long enough to benefit from C2. -->
-    <test.jvm.arguments>-Xmx1g</test.jvm.arguments>
+    <test.forks>2</test.forks>
   </properties>
 
   <dependencies>
@@ -49,6 +48,9 @@
             <configuration>
               <groups>${test.process.tags}</groups>
               <excludedGroups combine.self="override"/>
+              <!-- Each test starts several JVMs. This one generates their load, and needs C2. -->
+              <forkCount>1</forkCount>
+              <argLine>-Xmx1g</argLine>
               <skipTests>${skipProcessTests}</skipTests>
               <systemPropertyVariables><maven.repo.local>${settings.localRepository}</maven.repo.local></systemPropertyVariables>
             </configuration>

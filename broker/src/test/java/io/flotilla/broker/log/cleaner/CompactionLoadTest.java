@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import java.util.stream.DoubleStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Compacts a large log on a real disk during appends, compares it with its model, and prints the latencies. Sizes:
  * {@code -Dflotilla.compaction.mib} and {@code -Dflotilla.compaction.keys}.
  */
+@Tag("slow")
 class CompactionLoadTest {
     private static final long BYTES = Integer.getInteger("flotilla.compaction.mib", 24) * (1L << 20);
     private static final int KEYS = Integer.getInteger("flotilla.compaction.keys", 20_000);
