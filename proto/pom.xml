@@ -55,22 +55,6 @@
       <build>
         <plugins>
           <plugin>
-            <!-- All of this module's Java is generated, so Error Prone would analyze it and report nothing. -->
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs combine.self="override">
-                    <arg>-proc:none</arg>
-                    <arg>-J-XX:TieredStopAtLevel=1</arg>
-                  </compilerArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
             <!-- Brings the linter of the schema from the same repository as every other dependency. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-dependency-plugin</artifactId>

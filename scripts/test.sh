@@ -259,8 +259,9 @@ build_and_test() {
   fi
   remove_unchecked_classes
   # The format has its own step, because Maven would check it after the slowest tests. Independent modules are built
-  # and tested in parallel; process and container tests run last, alone.
-  maven -T 2 -Dspotless.check.skip=true "${options[@]}" verify || status=1
+  # and tested in parallel, three at once, so that the broker does not wait for the quorum's or the client's tests. Process
+  # and container tests run last.
+  maven -T 3 -Dspotless.check.skip=true "${options[@]}" verify || status=1
   touch "$checked"
   return $status
 }
