@@ -1,4 +1,4 @@
-# Divides the long suites into shares, so that one run of test.sh takes about 30 minutes; sourced, never run.
+# Divides the long suites into shares, of which CI runs one; sourced, never run.
 # shellcheck shell=bash
 
 SHARES=12
