@@ -19,7 +19,7 @@
     <!-- Matches annotations and a signature whose closing brace, at the same indentation, is not among the next 59 lines. -->
     <property name="fileExtensions" value="java"/>
     <property name="format" value="(?x) ^(\x20++)
-        (?= (?:@.*\n (?:\1\x20.*\n)*+ \1)*+ (?!.*\b(?:class|interface|enum|record)\x20[A-Z]) [\w&lt;][^;={]*+\{\n )
+        (?= (?:@.*\n (?:\1\x20.*\n)*+ \1)*+ (?!.*\b(?:class|interface|enum|record)\x20[A-Z]) [\w&lt;][^;={(]*+ (?: \([^;{]*+ (?:\{(?![}\n])[^;{]*+)*+ )? \{\n )
         (?: .*+\n (?=\n|\1[^}]) ){59}"/>
     <property name="message" value="Method is longer than 60 lines, including annotations and signature."/>
   </module>

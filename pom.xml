@@ -188,7 +188,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <!-- Without C2 the code cache is 48 MB, which a cluster and Kafka's clients fill. -->
+            <!-- Without C2 the code cache would default to 48 MB. -->
             <argLine>-XX:ReservedCodeCacheSize=240m ${test.jvm.arguments}</argLine>
             <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
