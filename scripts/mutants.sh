@@ -5,12 +5,12 @@
 #
 #   NAME...      mutants to run (default: all of testing/simulator/src/main/mutants)
 #   --seeds N    a mutant not caught within N seeds has escaped (default 240)
-#   --from S     first seed (default 1)
+#   --from S     first seed (default: the seed in the mutant's file, then from 1)
 #   --threads T  mutants to run in parallel (default: one per processor)
 #   --minutes M  start no new seed after M minutes; some mutants may stay undecided, but --least (15) must be caught
 #
-# Prints for each mutant the rule that it violates, the predicate that caught it and the number of seeds needed. Exits with 1
-# if a mutant escaped or too few were caught in time. To trace one: simulate.sh --mutant NAME --seeds 1 --trace
+# Prints for each mutant the rule that it violates, the predicate that caught it, the number of seeds run and the seed that failed.
+# Exits with 1 if a mutant escaped or too few were caught in time. To trace one: simulate.sh --mutant NAME --seeds 1 --from S --trace
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -25,6 +25,7 @@ export JAVA_HOME
 # shellcheck disable=SC2046  # a list of options
 exec env FLOTILLA_LOG_LEVEL="${FLOTILLA_LOG_LEVEL:-OFF}" \
   "$(java_command)" -Xmx1500m -XX:ReservedCodeCacheSize=768m -XX:+UseParallelGC -XX:ParallelGCThreads=1 \
+  -XX:+UseTransparentHugePages -XX:+EnableDynamicAgentLoading -Djdk.attach.allowAttachSelf=true \
   $(patience 20) \
   -cp "$FLOTILLA_LIB/*:$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib/*" \
   io.flotilla.chaos.Main mutants --sources "$FLOTILLA_ROOT" "$@"

@@ -22,5 +22,6 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-simulated-disk</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
+    <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId></dependency>
   </dependencies>
 </project>

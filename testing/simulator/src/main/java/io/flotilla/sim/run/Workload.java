@@ -68,8 +68,8 @@ public record Workload(
         return new Workload(grouped, compacted, stale, stubs, transactional, false, false, 1 + groups.nextInt(2));
     }
 
-    public static boolean hasTransactions(long seed) {
-        return of(new World(seed, new Trace(null))).transactional();
+    public static Workload of(long seed) {
+        return of(new World(seed, new Trace(null)));
     }
 
     /** The seed with share groups that {@code --queues} runs for this one: 1,000,017 for both 17 and 1,000,017. */

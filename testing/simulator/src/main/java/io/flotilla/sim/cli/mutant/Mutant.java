@@ -1,10 +1,13 @@
 package io.flotilla.sim.cli.mutant;
 
+import io.flotilla.sim.run.Workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 
 /**
  * A known bug, as a patch of the product's sources. Its file has three header lines ({@code bug:}, {@code rule:},
@@ -13,10 +16,25 @@ import java.util.function.UnaryOperator;
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
  * @param predicate the invariant that should catch it
- * @param workload the optional header that selects its seeds: "transactions", "queues" or "kv"; empty without it
+ * @param workload the optional header that limits its seeds to those with this workload; empty without it
+ * @param knownSeed the optional header {@code seed:}, a seed that has caught it before
  */
-record Mutant(String name, String bug, String rule, String predicate, String workload, List<Edit> edits) {
+record Mutant(
+        String name,
+        String bug,
+        String rule,
+        String predicate,
+        String workload,
+        OptionalLong knownSeed,
+        List<Edit> edits) {
+    private static final List<String> WORKLOADS =
+            List.of("compaction", "gateway", "groups", "kv", "queues", "stale-coordinator", "transactions");
+
     Mutant {
+        if (!workload.isEmpty() && !WORKLOADS.contains(workload)) {
+            throw new IllegalArgumentException(
+                    "mutant " + name + " has the unknown workload '" + workload + "'; expected one of " + WORKLOADS);
+        }
         if (edits.isEmpty()) {
             throw new IllegalArgumentException("mutant " + name + " changes nothing");
         }
@@ -44,12 +62,18 @@ record Mutant(String name, String bug, String rule, String predicate, String wor
             edits.add(edit(lines.get(next).substring(2), lines.subList(next + 1, end)));
             next = end;
         }
+        String seed = head.get("seed");
+        if (seed != null && !seed.matches("[0-9]{1,18}")) {
+            throw new IllegalArgumentException(
+                    "mutant " + name + " has the seed '" + seed + "'; expected a number of 1 to 18 digits");
+        }
         return new Mutant(
                 name,
                 value(head, name, "bug"),
                 value(head, name, "rule"),
                 value(head, name, "predicate"),
                 head.getOrDefault("workload", ""),
+                seed == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(seed)),
                 edits);
     }
 
@@ -80,6 +104,27 @@ record Mutant(String name, String bug, String rule, String predicate, String wor
             }
         }
         return new Edit(file, search, replacement);
+    }
+
+    /** The seeds to try, without end: the known one, then the others from 1. */
+    LongStream seeds() {
+        return LongStream.concat(
+                knownSeed.stream(), seedsFrom(1).filter(seed -> !knownSeed.equals(OptionalLong.of(seed))));
+    }
+
+    /** The seeds with this mutant's workload, without end. */
+    LongStream seedsFrom(long first) {
+        LongStream all = LongStream.iterate(first, seed -> seed + 1);
+        return switch (workload) {
+            case "compaction" -> all.filter(seed -> Workload.of(seed).compacted());
+            case "gateway" -> all.filter(seed -> Workload.of(seed).stubs());
+            case "groups" -> all.filter(seed -> Workload.of(seed).grouped());
+            case "kv" -> all.map(Workload::withKv);
+            case "queues" -> all.map(Workload::withQueues);
+            case "stale-coordinator" -> all.filter(seed -> Workload.of(seed).stale());
+            case "transactions" -> all.filter(seed -> Workload.of(seed).transactional());
+            default -> all;
+        };
     }
 
     /** The patched sources by path; {@code present} reads an original file. */

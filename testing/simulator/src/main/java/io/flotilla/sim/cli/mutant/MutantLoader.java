@@ -44,7 +44,8 @@ final class MutantLoader extends ClassLoader {
         return defineClass(name, bytes, 0, bytes.length, MutantLoader.class.getProtectionDomain());
     }
 
-    private byte[] original(String name) throws ClassNotFoundException {
+    /** Reads the unchanged class file. */
+    byte[] original(String name) throws ClassNotFoundException {
         try (InputStream file = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
             if (file == null) {
                 throw new ClassNotFoundException(name);

@@ -10,10 +10,11 @@ import java.util.function.LongSupplier;
 
 /**
  * Runs mutants in two rounds: first a few seeds each, which catch most mutants, then the remaining seeds for the rest.
- * There are only two rounds because loading and warming up a mutant's classes costs as much as several seeds.
+ * Each thread has its own {@link SeedRunner}.
  */
 final class MutantRounds {
     private static final long FIRST_ROUND_SEEDS = 4;
+    private static final ThreadLocal<SeedRunner> RUNNER = ThreadLocal.withInitial(SeedRunner::new);
 
     private final List<MutantTrial> trials;
     private final int threads;
@@ -49,7 +50,7 @@ final class MutantRounds {
         ExecutorCompletionService<MutantTrial> running = new ExecutorCompletionService<>(pool);
         for (MutantTrial trial : left) {
             running.submit(() -> {
-                trial.run(seeds, () -> nanosLeft.getAsLong() > 0);
+                trial.run(RUNNER.get(), seeds, () -> nanosLeft.getAsLong() > 0);
                 return trial;
             });
         }

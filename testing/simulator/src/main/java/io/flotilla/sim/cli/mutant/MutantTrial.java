@@ -1,73 +1,66 @@
 package io.flotilla.sim.cli.mutant;
 
-import io.flotilla.sim.run.Workload;
 import java.util.List;
 import java.util.Map;
+import java.util.PrimitiveIterator;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongFunction;
 
 /** Runs seeds with one mutant until it is caught: a seed fails with it and passes without it. Not thread-safe. */
 final class MutantTrial {
-    /** Runs a seed without a mutant: a seed that fails there too proves nothing about the mutant. */
-    private static final LongFunction<List<String>> UNCHANGED = new MutatedSeed();
+    /** Whether a seed passes without a mutant. A seed that fails there too proves nothing about the mutant. */
+    private static final Map<Long, Boolean> PASSES_UNCHANGED = new ConcurrentHashMap<>();
 
     private final Mutant mutant;
     private final Map<String, byte[]> changed;
-    private long next;
+    private final PrimitiveIterator.OfLong candidates;
+    private long lastSeed;
     private long seeds;
     private String predicate = "";
 
     /**
      * @param changed the mutant's classes
-     * @param first the first seed
+     * @param candidates the seeds to try, without end
      */
-    MutantTrial(Mutant mutant, Map<String, byte[]> changed, long first) {
+    MutantTrial(Mutant mutant, Map<String, byte[]> changed, PrimitiveIterator.OfLong candidates) {
         this.mutant = mutant;
         this.changed = changed;
-        this.next = switch (mutant.workload()) {
-            case "queues" -> Workload.withQueues(first);
-            case "kv" -> Workload.withKv(first);
-            default -> first;
-        };
+        this.candidates = candidates;
     }
 
     /** Runs seeds until one catches the mutant, {@code seedsMax} have run in total, or time runs out. */
-    void run(long seedsMax, BooleanSupplier timeLeft) {
-        if (seeds >= seedsMax || !timeLeft.getAsBoolean()) {
-            return;
-        }
-        LongFunction<List<String>> seedRun = seedRun(new MutantLoader(changed));
+    void run(SeedRunner runner, long seedsMax, BooleanSupplier timeLeft) {
         while (seeds < seedsMax && !isCaught() && timeLeft.getAsBoolean()) {
-            long seed = next++;
-            if (mutant.workload().equals("transactions") && !Workload.hasTransactions(seed)) {
-                continue;
-            }
-            List<String> failure = seedRun.apply(seed);
+            lastSeed = candidates.nextLong();
+            List<String> failure = runner.run(changed, lastSeed);
             seeds++;
-            boolean caught = !failure.isEmpty() && UNCHANGED.apply(seed).isEmpty();
-            predicate = caught ? failure.get(0) : "";
+            if (!failure.isEmpty() && passesUnchanged(runner, lastSeed)) {
+                predicate = failure.get(0);
+            }
         }
     }
 
-    /** A seed runner that uses the mutant's classes. Only JDK types can cross between the class loaders. */
-    @SuppressWarnings("unchecked")
-    private static LongFunction<List<String>> seedRun(MutantLoader loader) {
-        try {
-            return (LongFunction<List<String>>) loader.loadClass(MutatedSeed.class.getName())
-                    .getDeclaredConstructor()
-                    .newInstance();
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("a mutant's classes are incompatible with the simulator", e);
+    private static boolean passesUnchanged(SeedRunner runner, long seed) {
+        Boolean passes = PASSES_UNCHANGED.get(seed);
+        if (passes == null) { // not computeIfAbsent, which would block other threads for the whole run
+            passes = runner.run(Map.of(), seed).isEmpty();
+            PASSES_UNCHANGED.put(seed, passes);
         }
+        return passes;
     }
 
     Mutant mutant() {
         return mutant;
     }
 
-    /** The number of seeds run; if the mutant is caught, the last one failed. */
+    /** The number of seeds run. */
     long seeds() {
         return seeds;
+    }
+
+    /** The seed that caught the mutant, if one has. */
+    long lastSeed() {
+        return lastSeed;
     }
 
     boolean isCaught() {

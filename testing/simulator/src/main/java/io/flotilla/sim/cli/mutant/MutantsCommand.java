@@ -12,6 +12,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Spec;
         description = "Run known bugs of replication under the simulator until each is caught.",
         mixinStandardHelpOptions = true)
 public final class MutantsCommand implements Callable<Integer> {
-    private static final String ROW = "%-38s %-28s %-24s %-24s %5s%n";
+    private static final String ROW = "%-38s %-28s %-24s %-24s %5s %8s%n";
     private static final double NANOS_PER_MINUTE = 60e9;
 
     @Spec
@@ -41,8 +42,8 @@ public final class MutantsCommand implements Callable<Integer> {
             description = "a mutant that survives this many seeds has escaped; default: ${DEFAULT-VALUE}")
     private long seeds;
 
-    @Option(names = "--from", defaultValue = "1", description = "first seed; default: ${DEFAULT-VALUE}")
-    private long first;
+    @Option(names = "--from", description = "first seed; default: the seed in the mutant's file, then from 1")
+    private @Nullable Long first;
 
     @Option(names = "--threads", description = "mutants at a time; default: one for each processor")
     private int threads = Runtime.getRuntime().availableProcessors();
@@ -77,7 +78,8 @@ public final class MutantsCommand implements Callable<Integer> {
             for (Mutant mutant : mutants) {
                 Map<String, byte[]> changed = compiler.compile(mutant.name(), sources.changedFiles(mutant));
                 if (classes == null) {
-                    trials.add(new MutantTrial(mutant, changed, first));
+                    LongStream candidates = first == null ? mutant.seeds() : mutant.seedsFrom(first);
+                    trials.add(new MutantTrial(mutant, changed, candidates.iterator()));
                 } else {
                     write(classes, changed);
                 }
@@ -96,7 +98,7 @@ public final class MutantsCommand implements Callable<Integer> {
 
     private int run(List<MutantTrial> trials) throws InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
-        out.printf(Locale.ROOT, ROW, "mutant", "rule", "should be caught by", "was caught by", "seeds");
+        out.printf(Locale.ROOT, ROW, "mutant", "rule", "should be caught by", "was caught by", "seeds", "on seed");
         new MutantRounds(trials, threads, limit(new SystemClock())).run(seeds, trial -> print(out, trial));
         List<MutantTrial> uncaught =
                 trials.stream().filter(trial -> !trial.isCaught()).toList();
@@ -127,7 +129,8 @@ public final class MutantsCommand implements Callable<Integer> {
                 trial.mutant().rule(),
                 trial.mutant().predicate(),
                 trial.isCaught() ? trial.predicate() : verdict,
-                trial.seeds());
+                trial.seeds(),
+                trial.isCaught() ? Long.toString(trial.lastSeed()) : "-");
         out.flush();
     }
 }

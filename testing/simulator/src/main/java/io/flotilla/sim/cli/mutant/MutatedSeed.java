@@ -6,7 +6,7 @@ import java.util.function.LongFunction;
 
 /**
  * Runs one seed with the classes of its own class loader. Returns the violated invariant and its message, or an empty
- * list. Instantiated by reflection for each mutant; not thread-safe.
+ * list. Instantiated by reflection; not thread-safe.
  */
 public final class MutatedSeed implements LongFunction<List<String>> {
     @Override

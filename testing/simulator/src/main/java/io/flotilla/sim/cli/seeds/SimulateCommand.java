@@ -78,7 +78,7 @@ public final class SimulateCommand implements Callable<Integer> {
                 alone ? List.of() : Corpus.known(corpus),
                 from,
                 seeds,
-                seed -> !transactions || Workload.hasTransactions(seed));
+                seed -> !transactions || Workload.of(seed).transactional());
         int workers = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
         Clock clock = new SystemClock();
         Report report = new Report(out, clock::nanos);

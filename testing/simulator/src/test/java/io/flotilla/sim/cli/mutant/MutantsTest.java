@@ -3,9 +3,11 @@ package io.flotilla.sim.cli.mutant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.sim.run.Workload;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Every mutant still applies to the current sources. */
@@ -70,6 +72,33 @@ class MutantsTest {
     void patchWithoutABugLineIsRejected() {
         assertThatThrownBy(() -> Mutant.parse("test", PATCH.subList(1, PATCH.size())))
                 .hasMessageContaining("'bug: ...'");
+    }
+
+    @Test
+    void knownSeedIsTriedFirstAndOnlyOnce() {
+        assertThat(withHeaders("seed: 3").seeds().limit(4)).containsExactly(3L, 1L, 2L, 4L);
+        assertThat(withHeaders("seed: 3").seedsFrom(2).limit(2)).containsExactly(2L, 3L);
+        assertThat(withHeaders("workload: kv", "seed: 2000002").seeds().limit(3))
+                .containsExactly(2_000_002L, 2_000_001L, 2_000_003L);
+    }
+
+    @Test
+    void workloadLimitsTheSeeds() {
+        assertThat(withHeaders("workload: stale-coordinator").seeds().limit(5))
+                .allMatch(seed -> Workload.of(seed).stale());
+        assertThat(withHeaders("workload: groups").seeds().limit(20))
+                .allMatch(seed -> Workload.of(seed).grouped());
+    }
+
+    @Test
+    void invalidHeadersAreRejected() {
+        assertThatThrownBy(() -> withHeaders("workload: queue")).hasMessageContainingAll("'queue'", "queues");
+        assertThatThrownBy(() -> withHeaders("seed: -1")).hasMessageContainingAll("'-1'", "a number");
+    }
+
+    private static Mutant withHeaders(String... headers) {
+        return Mutant.parse(
+                "test", Stream.concat(Stream.of(headers), PATCH.stream()).toList());
     }
 
     @Test

@@ -1,0 +1,75 @@
+package io.flotilla.sim.cli.mutant;
+
+import java.lang.instrument.ClassDefinition;
+import java.lang.instrument.Instrumentation;
+import java.lang.instrument.UnmodifiableClassException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongFunction;
+import net.bytebuddy.agent.ByteBuddyAgent;
+
+/**
+ * Runs seeds with one mutant after another. Warming up a copy of the classes costs as much as five seeds, so the runner
+ * keeps one copy and redefines the classes that a mutant changes. Static initializers do not run again. A mutant that
+ * adds or removes a member gets its own copy, because the JVM can only replace method bodies. Not thread-safe.
+ */
+final class SeedRunner {
+    private static final Instrumentation JVM = ByteBuddyAgent.install();
+
+    private final MutantLoader shared = new MutantLoader(Map.of());
+    private MutantLoader active = shared;
+    private Map<String, byte[]> applied = Map.of();
+    /** Restores the classes of {@code shared} that are redefined now. */
+    private List<ClassDefinition> originals = List.of();
+
+    /**
+     * Runs one seed.
+     *
+     * @param changed a mutant's class files by binary name; empty for the unchanged product
+     * @return the violated invariant and its message, or an empty list
+     */
+    @SuppressWarnings("unchecked") // only JDK types can cross between the class loaders
+    List<String> run(Map<String, byte[]> changed, long seed) {
+        try {
+            Class<?> type = loaderWith(changed).loadClass(MutatedSeed.class.getName());
+            return ((LongFunction<List<String>>) type.getDeclaredConstructor().newInstance()).apply(seed);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("a mutant's classes are incompatible with the simulator", e);
+        }
+    }
+
+    /** Returns a loader whose classes have these changes and no others, until the next call. */
+    ClassLoader loaderWith(Map<String, byte[]> changed) {
+        if (!changed.equals(applied)) {
+            try {
+                JVM.redefineClasses(originals.toArray(ClassDefinition[]::new));
+                originals = List.of();
+                active = tryRedefine(changed) ? shared : new MutantLoader(changed);
+                applied = changed;
+            } catch (ClassNotFoundException | UnmodifiableClassException e) {
+                throw new IllegalStateException("cannot redefine the classes " + changed.keySet(), e);
+            }
+        }
+        return active;
+    }
+
+    /** Redefines either all of the classes or none. */
+    private boolean tryRedefine(Map<String, byte[]> changed) throws UnmodifiableClassException {
+        List<ClassDefinition> before = new ArrayList<>();
+        List<ClassDefinition> after = new ArrayList<>();
+        try {
+            for (Map.Entry<String, byte[]> file : changed.entrySet()) {
+                // Initialized first, so that a mutant leaves no static state behind.
+                Class<?> type = Class.forName(file.getKey(), true, shared);
+                before.add(new ClassDefinition(type, shared.original(file.getKey())));
+                after.add(new ClassDefinition(type, file.getValue()));
+            }
+            JVM.redefineClasses(after.toArray(ClassDefinition[]::new));
+        } catch (ClassNotFoundException | UnsupportedOperationException changesMoreThanBodies) {
+            return false;
+        }
+        originals = before;
+        return true;
+    }
+}
