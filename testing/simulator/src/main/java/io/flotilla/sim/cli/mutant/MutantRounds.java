@@ -61,7 +61,7 @@ final class MutantRounds {
                     caught.accept(trial);
                 }
             } catch (ExecutionException e) {
-                throw new IllegalStateException("a mutant could not be run", e.getCause());
+                throw new IllegalStateException("a mutant could not be run: " + e.getCause(), e.getCause());
             }
         }
     }

@@ -17,7 +17,7 @@ import net.bytebuddy.agent.ByteBuddyAgent;
 final class SeedRunner {
     private static final Instrumentation JVM = ByteBuddyAgent.install();
 
-    private final MutantLoader shared = new MutantLoader(Map.of());
+    private MutantLoader shared = new MutantLoader(Map.of());
     private MutantLoader active = shared;
     private Map<String, byte[]> applied = Map.of();
     /** Restores the classes of {@code shared} that are redefined now. */
@@ -43,8 +43,7 @@ final class SeedRunner {
     ClassLoader loaderWith(Map<String, byte[]> changed) {
         if (!changed.equals(applied)) {
             try {
-                JVM.redefineClasses(originals.toArray(ClassDefinition[]::new));
-                originals = List.of();
+                restore();
                 active = tryRedefine(changed) ? shared : new MutantLoader(changed);
                 applied = changed;
             } catch (ClassNotFoundException | UnmodifiableClassException e) {
@@ -52,6 +51,16 @@ final class SeedRunner {
             }
         }
         return active;
+    }
+
+    private void restore() throws ClassNotFoundException, UnmodifiableClassException {
+        try {
+            JVM.redefineClasses(originals.toArray(ClassDefinition[]::new));
+        } catch (UnsupportedOperationException e) {
+            // HotSpot 17 rejects the second redefinition of some record classes.
+            shared = new MutantLoader(Map.of());
+        }
+        originals = List.of();
     }
 
     /** Redefines either all of the classes or none. */

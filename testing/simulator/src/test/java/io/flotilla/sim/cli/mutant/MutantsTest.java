@@ -1,6 +1,7 @@
 package io.flotilla.sim.cli.mutant;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.sim.run.Workload;
@@ -29,14 +30,17 @@ class MutantsTest {
             " three");
 
     @Test
-    void everyMutantAppliesAndCompiles() {
+    void everyMutantAppliesCompilesAndLoads() {
         List<Mutant> mutants = SOURCES.all();
         assertThat(mutants).hasSizeGreaterThanOrEqualTo(18);
+        SeedRunner runner = new SeedRunner();
         try (MutantCompiler compiler = new MutantCompiler()) {
             for (Mutant mutant : mutants) {
-                assertThat(compiler.compile(mutant.name(), SOURCES.changedFiles(mutant)))
+                Map<String, byte[]> changed = compiler.compile(mutant.name(), SOURCES.changedFiles(mutant));
+                assertThat(changed).as(mutant.name()).isNotEmpty();
+                assertThatCode(() -> runner.loaderWith(changed))
                         .as(mutant.name())
-                        .isNotEmpty();
+                        .doesNotThrowAnyException();
             }
         }
     }
