@@ -73,6 +73,8 @@
     <picocli.version>4.7.7</picocli.version>
     <!-- Lets the simulator redefine classes with those of a mutant. Not in the product. -->
     <byte-buddy-agent.version>1.18.17</byte-buddy-agent.version>
+    <!-- Lets the simulator compare the class files of a mutant with the originals. Not in the product. -->
+    <asm.version>9.10.1</asm.version>
     <!-- Latency percentiles of producer-perf-test. -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Prometheus's own client: metrics are read at scrape time, and it has no further dependencies. -->
@@ -143,6 +145,7 @@
       <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${nimbus.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId><version>${byte-buddy-agent.version}</version></dependency>
+      <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId><version>${asm.version}</version></dependency>
       <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-bom</artifactId><version>${prometheus.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.fasterxml.jackson</groupId><artifactId>jackson-bom</artifactId><version>${jackson.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>

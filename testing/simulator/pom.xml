@@ -14,7 +14,7 @@
 
   <properties>
     <!-- Keeps the C2 compiler on: simulator tests run long enough to benefit. -->
-    <test.jvm.arguments>-Xmx1g</test.jvm.arguments>
+    <test.jvm.arguments>-Xmx1g -XX:+EnableDynamicAgentLoading -Djdk.attach.allowAttachSelf=true</test.jvm.arguments>
   </properties>
 
   <dependencies>
@@ -23,5 +23,6 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-simulated-disk</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId></dependency>
+    <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId></dependency>
   </dependencies>
 </project>

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Runs mutants in two rounds: first a few seeds each, which catch most mutants, then the remaining seeds for the rest.
- * Each thread has its own {@link SeedRunner}.
+ * So the mutants that need many seeds do not use up a time limit. Each thread has its own {@link SeedRunner}.
  */
 final class MutantRounds {
     private static final long FIRST_ROUND_SEEDS = 4;

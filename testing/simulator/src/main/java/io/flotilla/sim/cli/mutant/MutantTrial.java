@@ -58,7 +58,7 @@ final class MutantTrial {
         return seeds;
     }
 
-    /** The seed that caught the mutant, if one has. */
+    /** The last seed run; it caught the mutant if {@link #isCaught}. */
     long lastSeed() {
         return lastSeed;
     }

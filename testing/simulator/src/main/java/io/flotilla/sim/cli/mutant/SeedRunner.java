@@ -11,8 +11,9 @@ import net.bytebuddy.agent.ByteBuddyAgent;
 
 /**
  * Runs seeds with one mutant after another. Warming up a copy of the classes costs as much as five seeds, so the runner
- * keeps one copy and redefines the classes that a mutant changes. Static initializers do not run again. A mutant that
- * adds or removes a member gets its own copy, because the JVM can only replace method bodies. Not thread-safe.
+ * keeps one copy and redefines the classes that a mutant changes. A mutant that adds or removes a member, or changes a
+ * static initializer, gets its own copy: the JVM only replaces method bodies, and initializes a class once. Not
+ * thread-safe.
  */
 final class SeedRunner {
     private static final Instrumentation JVM = ByteBuddyAgent.install();
@@ -69,9 +70,13 @@ final class SeedRunner {
         List<ClassDefinition> after = new ArrayList<>();
         try {
             for (Map.Entry<String, byte[]> file : changed.entrySet()) {
-                // Initialized first, so that a mutant leaves no static state behind.
+                byte[] original = shared.original(file.getKey());
+                if (!StaticInitializers.areEqual(original, file.getValue())) {
+                    return false;
+                }
+                // Initialize first, so that the static initializer calls the original methods.
                 Class<?> type = Class.forName(file.getKey(), true, shared);
-                before.add(new ClassDefinition(type, shared.original(file.getKey())));
+                before.add(new ClassDefinition(type, original));
                 after.add(new ClassDefinition(type, file.getValue()));
             }
             JVM.redefineClasses(after.toArray(ClassDefinition[]::new));

@@ -44,6 +44,20 @@ class SeedRunnerTest {
         assertThat(runner.loaderWith(Map.of())).isSameAs(shared);
     }
 
+    @Test
+    void mutantThatChangesAStaticInitializerGetsItsOwnClasses() throws ReflectiveOperationException {
+        ClassLoader shared = runner.loaderWith(Map.of());
+        assertThat(fileName(runner.loaderWith(mutant("private static final int DIGITS = Integer.parseInt(\"2\");"))))
+                .isEqualTo("07.log");
+
+        // This one only reorders the cases of an enum switch.
+        Mutant reordered = SOURCES.named("keep-rejected-isr-change");
+        try (MutantCompiler compiler = new MutantCompiler()) {
+            assertThat(runner.loaderWith(compiler.compile("test", SOURCES.changedFiles(reordered))))
+                    .isNotSameAs(shared);
+        }
+    }
+
     private static Map<String, byte[]> mutant(String replacement) {
         Edit edit = new Edit(
                 "broker/src/main/java/" + CLASS.replace('.', '/') + ".java", List.of(DIGITS), List.of(replacement));
