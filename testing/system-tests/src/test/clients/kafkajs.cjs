@@ -6,9 +6,7 @@ async function main() {
   const [bootstrap, topic] = process.argv.slice(2);
   const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.ERROR });
   const consumer = kafka.consumer({ groupId: topic });
-  // By default it gives up after five retries, or about ten seconds, which a failover on a busy machine can exceed.
-  const retry = { retries: Number.MAX_SAFE_INTEGER, maxRetryTime: 2000 };
-  const producer = kafka.producer({ idempotent: true, retry });
+  const producer = kafka.producer({ idempotent: true });
   await Promise.all([consumer.connect(), producer.connect()]);
   await consumer.subscribe({ topic, fromBeginning: true });
   await consumer.run({ eachMessage: async ({ message }) => console.log(String(message.value)) });

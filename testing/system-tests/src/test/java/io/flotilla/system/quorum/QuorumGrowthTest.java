@@ -97,11 +97,7 @@ class QuorumGrowthTest {
         Command moved = Command.run(
                 "metadata-quorum", "transfer", "--bootstrap-server", CLUSTER.client(FIRST_BROKER), "--to", "" + id);
         assertThat(moved.code()).as(moved.output()).isZero();
-        // If the old leader reports progress, the command polls again and the new leader responds.
-        assertThat(moved.output())
-                .containsPattern(
-                        "(?s)node %1$d is the leader|in progress.*node %1$d is already the leader".formatted(id))
-                .contains("[3, 4, 5]");
+        assertThat(moved.output()).contains("node " + id + " is the leader", "[3, 4, 5]");
         assertThat(leader()).isEqualTo(id);
     }
 }
