@@ -16,6 +16,7 @@ import io.flotilla.proto.v1.TransferLeadershipResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -58,7 +59,7 @@ public final class QuorumAdmin {
                 .setEndpoint(endpoint)
                 .setRequestId(requestId())
                 .build();
-        return await(patience, () -> {
+        return await(patience, QuorumAdmin::describeVoters, () -> {
             AddControllerResponse response = calls.add(request);
             return step(response.getState(), response.getDetail(), response.getVotersList());
         });
@@ -70,7 +71,7 @@ public final class QuorumAdmin {
                 .setNodeId(nodeId)
                 .setRequestId(requestId())
                 .build();
-        return await(patience, () -> {
+        return await(patience, QuorumAdmin::describeVoters, () -> {
             RemoveControllerResponse response = calls.remove(request);
             return step(response.getState(), response.getDetail(), response.getVotersList());
         });
@@ -82,7 +83,7 @@ public final class QuorumAdmin {
                 .setNodeId(nodeId)
                 .setRequestId(requestId())
                 .build();
-        return await(patience, () -> {
+        return await(patience, voters -> "node " + nodeId + " is the leader", () -> {
             TransferLeadershipResponse response = calls.transfer(request);
             return step(response.getState(), response.getDetail(), response.getVotersList());
         });
@@ -92,11 +93,24 @@ public final class QuorumAdmin {
         return AdminMessages.bytes(ClientWiring.requestId());
     }
 
-    /** The server holds each request for a second or two before it reports progress, so this needs no backoff. */
-    private QuorumStep await(Patience patience, Supplier<QuorumStep> attempt) {
+    private static String describeVoters(List<Integer> voters) {
+        return "the voters are " + voters;
+    }
+
+    /**
+     * The server holds each request for a second or two before it reports progress, so this needs no backoff.
+     *
+     * @param doneDetail describes the completed change, given the voters
+     */
+    private QuorumStep await(
+            Patience patience, Function<List<Integer>, String> doneDetail, Supplier<QuorumStep> attempt) {
         long beganNanos = clock.nanos();
-        while (true) {
+        for (boolean started = false; ; started = true) {
             QuorumStep step = attempt.get();
+            if (started && step.state() == QuorumStep.State.NOT_NEEDED) {
+                // A new leader does not know which request started the change that it finds complete.
+                return new QuorumStep(QuorumStep.State.DONE, doneDetail.apply(step.voters()), step.voters());
+            }
             if (step.state() != QuorumStep.State.UNDER_WAY) {
                 return step;
             }
