@@ -14,6 +14,11 @@
     <property name="format" value="\b(TODO|FIXME|XXX|HACK)\b"/>
     <property name="message" value="Finish the work or file an issue."/>
   </module>
+  <module name="RegexpSingleline">
+    <property name="fileExtensions" value="sh"/>
+    <property name="format" value="[^|]\| *(head\b|grep( -\w+)* -\w*[qm])"/>
+    <property name="message" value="This reader exits early, so SIGPIPE can kill the writer and fail the pipeline. Read all input."/>
+  </module>
   <module name="JavadocPackage"><property name="id" value="mainPackageInfo"/></module>
   <module name="RegexpMultiline">
     <!-- Matches annotations and a signature whose closing brace, at the same indentation, is not among the next 59 lines. -->

@@ -23,7 +23,7 @@ for argument in "$@"; do
     -h | --help) usage_of "$0"; exit 0 ;;
     --list) printf '%s\n' "${releases[@]}"; exit 0 ;;
     -*) die "unknown option '$argument'; see --help" ;;
-    *) release=$(printf '%s\n' "${releases[@]}" | grep -m 1 "^$argument") || die "'$argument' is not a release; see --list" ;;
+    *) release=$(printf '%s\n' "${releases[@]}" | grep "^$argument" | sed -n 1p) || die "'$argument' is not a release; see --list" ;;
   esac
 done
 old=$FLOTILLA_ROOT/target/compatibility/${release:0:7}

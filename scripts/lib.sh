@@ -85,7 +85,7 @@ java_major() {
   java=$(readlink -f "$java")
   home=${java%/bin/java}
   if [ -r "$home/release" ]; then version=$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$home/release"); fi
-  [ -n "${version:-}" ] || version=$("$java" -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p' | head -n 1)
+  [ -n "${version:-}" ] || version=$("$java" -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p' | sed -n 1p)
   printf '%s' "$version"
 }
 
@@ -179,7 +179,7 @@ node_pid() {
   properties=$(node_dir "$1")/server.properties
   while read -r process; do
     # Skip other processes that name the file, such as an editor or a config check.
-    if tr '\0' ' ' <"$process" | grep -qF " server $properties "; then
+    if tr '\0' ' ' <"$process" | grep -F " server $properties " >/dev/null; then
       process=${process#/proc/}
       printf '%s' "${process%/cmdline}"
       return 0

@@ -22,7 +22,7 @@ use_package() {
 # name_package: sets package_name, flotilla-VERSION-CONTENT; the same content has the same name.
 name_package() {
   local version content
-  version=$(find -L "$package_lib" -name 'flotilla-cli-*.jar' | head -n 1 | sed 's/.*flotilla-cli-//; s/\.jar$//')
+  version=$(find -L "$package_lib" -name 'flotilla-cli-*.jar' -print -quit | sed 's/.*flotilla-cli-//; s/\.jar$//')
   content=$(cd "$package_lib" && sha256sum -- *.jar "$package_scripts/flotilla" "$package_scripts/lib.sh" |
     sed 's# .*/# #' | sha256sum | cut -c 1-12)
   package_name=flotilla-${version:-development}-$content
