@@ -13,6 +13,7 @@ import java.util.stream.Stream;
  */
 public final class Swarm {
     private static final int KINDS_MIN = 3;
+    private static final String STREAM = "swarm";
 
     private static final List<Fault> ALL = List.of(
             new KilledProcess(),
@@ -46,6 +47,9 @@ public final class Swarm {
      * @param pauseMsMax longest time between two injections
      */
     private record Independent(Fault fault, String stream, int runsOneIn, int pauseMsMax) {}
+
+    /** An independent fault that a run has drawn, and the generator that times its injections. */
+    private record Scheduled(Independent independent, Random random) {}
 
     private static final List<Independent> INDEPENDENT = List.of(
             new Independent(new DeletedRecords(), "deletions", 3, 8_000),
@@ -106,7 +110,7 @@ public final class Swarm {
     private final FaultContext context;
     private final Random random;
 
-    private final List<Fault> chosen = new ArrayList<>();
+    private final List<Fault> chosen;
     private final long pauseMsMax;
     private final Focus focus;
     private boolean paused;
@@ -115,13 +119,29 @@ public final class Swarm {
     public Swarm(FaultContext context, Focus focus) {
         this.focus = focus;
         this.context = context;
-        this.random = context.env().world().random("swarm");
+        this.random = context.env().world().random(STREAM);
+        this.chosen = drawGeneral(random, focus);
+        this.pauseMsMax = (focus == Focus.NONE ? 500L : 2_000L) << random.nextInt(5);
+    }
+
+    private static List<Fault> drawGeneral(Random random, Focus focus) {
+        List<Fault> chosen = new ArrayList<>();
         while (chosen.size() < KINDS_MIN) {
             chosen.clear();
             ALL.stream().filter(fault -> random.nextBoolean()).forEach(chosen::add);
         }
         chosen.replaceAll(fault -> focus == Focus.QUEUES && fault instanceof ClockJump ? SMALL_CLOCK_JUMP : fault);
-        this.pauseMsMax = (focus == Focus.NONE ? 500L : 2_000L) << random.nextInt(5);
+        return chosen;
+    }
+
+    /** The kinds of fault that the world's seed tries to inject. Does not run the seed. */
+    public static List<String> kindsOf(World world, Focus focus) {
+        return Stream.concat(
+                        drawGeneral(world.random(STREAM), focus).stream(),
+                        drawIndependent(world, focus)
+                                .map(each -> each.independent().fault()))
+                .map(Fault::kind)
+                .toList();
     }
 
     public static List<String> kinds() {
@@ -138,24 +158,25 @@ public final class Swarm {
     /** Starts injecting faults, until {@link #end}. */
     public void begin() {
         context.env().world().at(0, this::inject);
-        begin(INDEPENDENT, focus == Focus.NONE ? 1 : 2);
-        begin(
-                switch (focus) {
-                    case NONE -> List.of();
-                    case TRANSACTIONS -> TRANSACTIONAL;
-                    case QUEUES -> OF_QUEUES;
-                    case KV -> OF_KV;
-                },
-                1);
+        drawIndependent(context.env().world(), focus)
+                .forEach(each -> injectIndependently(each.independent(), each.random()));
     }
 
-    private void begin(List<Independent> faults, int rarity) {
-        for (Independent independent : faults) {
-            Random own = context.env().world().random(independent.stream());
-            if (own.nextInt(rarity * independent.runsOneIn()) == 0) {
-                injectIndependently(independent, own);
-            }
-        }
+    private static Stream<Scheduled> drawIndependent(World world, Focus focus) {
+        List<Independent> focused = switch (focus) {
+            case NONE -> List.of();
+            case TRANSACTIONS -> TRANSACTIONAL;
+            case QUEUES -> OF_QUEUES;
+            case KV -> OF_KV;
+        };
+        return Stream.concat(draw(world, INDEPENDENT, focus == Focus.NONE ? 1 : 2), draw(world, focused, 1));
+    }
+
+    private static Stream<Scheduled> draw(World world, List<Independent> faults, int rarity) {
+        return faults.stream()
+                .map(each -> new Scheduled(each, world.random(each.stream())))
+                .filter(each ->
+                        each.random().nextInt(rarity * each.independent().runsOneIn()) == 0);
     }
 
     private void injectIndependently(Independent independent, Random own) {

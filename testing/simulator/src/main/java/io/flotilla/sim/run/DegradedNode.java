@@ -20,17 +20,26 @@ import java.util.function.LongConsumer;
  */
 final class DegradedNode {
     private static final int SEEDS_ONE_IN = 3;
+    private static final String STREAM = "degraded node";
     private static final int WRITER_HOST = 400;
     private static final long POLL_NANOS = 100 * World.MS;
     private static final long FAULT_NANOS = 15 * World.SECOND;
     private static final long WRITE_NANOS_MAX = 10 * World.SECOND;
 
-    private enum Kind {
+    enum Kind {
         HUNG_LEADER_DISK,
         HUNG_CONTROLLER_DISK,
         UNREACHABLE_LEADER,
         FULL_LEADER_DISK,
-        SLOW_DISKS
+        SLOW_DISKS;
+
+        static Kind draw(Random random) {
+            return values()[random.nextInt(values().length)];
+        }
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
     }
 
     private final Cluster cluster;
@@ -44,12 +53,18 @@ final class DegradedNode {
         this.cluster = cluster;
         this.context = context;
         this.runUntil = runUntil;
-        this.random = context.world().random("degraded node");
-        this.kind = Kind.values()[random.nextInt(Kind.values().length)];
+        this.random = context.world().random(STREAM);
+        this.kind = Kind.draw(random);
     }
 
-    static boolean isEnabled(World world) {
-        return world.random("degraded nodes").nextInt(SEEDS_ONE_IN) == 0;
+    static boolean isEnabled(World world, Workload workload) {
+        return !workload.stale()
+                && !workload.isDense()
+                && world.random("degraded nodes").nextInt(SEEDS_ONE_IN) == 0;
+    }
+
+    static Kind kindOf(World world) {
+        return Kind.draw(world.random(STREAM));
     }
 
     /** Runs the scenario on a healthy cluster, and heals the fault. */
@@ -75,7 +90,7 @@ final class DegradedNode {
             checkWritesContinue(writer, id);
         }
         inject(node, false);
-        counts.add("degraded node: " + kind.name().toLowerCase(Locale.ROOT).replace('_', ' '));
+        counts.add("degraded node: " + kind.label().replace('-', ' '));
     }
 
     private void inject(Node node, boolean active) {

@@ -197,7 +197,7 @@ public final class Simulation {
             cluster.machines().forEach(Node::start);
             passUntil(CALM_NANOS);
             staleCoordinator.ifPresent(StaleCoordinator::run);
-            if (staleCoordinator.isEmpty() && !workload.isDense() && DegradedNode.isEnabled(world)) {
+            if (DegradedNode.isEnabled(world, workload)) {
                 List<Integer> all = cluster.machines().stream().map(Node::id).toList();
                 new Convergence(cluster, clients, this::passUntil, all).awaitService();
                 degradedNode.run(counts);

@@ -32,6 +32,12 @@ class SimulationTest {
         assertThat(outcome.isNonVacuous()).as("%s", outcome).isTrue();
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2, 3})
+    void injectedFaultsAreKnownBeforeTheRun(long seed) {
+        assertThat(outcome(seed).faults().keySet()).isNotEmpty().isSubsetOf(PlannedFaults.of(seed));
+    }
+
     @Test
     void consumersReceiveKafkaEncodedBatches() {
         assertThat(List.of(outcome(1), outcome(2), outcome(3)))

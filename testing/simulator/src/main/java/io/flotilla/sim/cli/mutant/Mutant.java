@@ -1,5 +1,6 @@
 package io.flotilla.sim.cli.mutant;
 
+import io.flotilla.sim.run.PlannedFaults;
 import io.flotilla.sim.run.Workload;
 import java.util.ArrayList;
 import java.util.List;
@@ -8,6 +9,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * A known bug, as a patch of the product's sources. Its file has three header lines ({@code bug:}, {@code rule:},
@@ -17,6 +19,7 @@ import java.util.stream.LongStream;
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
  * @param predicate the invariant that should catch it
  * @param workload the optional header that limits its seeds to those with this workload; empty without it
+ * @param fault the optional header that limits its seeds to those that plan this kind of fault; empty without it
  * @param knownSeed the optional header {@code seed:}, a seed that has caught it before
  */
 record Mutant(
@@ -25,15 +28,24 @@ record Mutant(
         String rule,
         String predicate,
         String workload,
+        String fault,
         OptionalLong knownSeed,
         List<Edit> edits) {
     private static final List<String> WORKLOADS =
             List.of("compaction", "gateway", "groups", "kv", "queues", "stale-coordinator", "transactions");
 
+    /** Enough seeds to contain every kind of fault that a workload can have. */
+    private static final int SAMPLE_SEEDS = 200;
+
     Mutant {
         if (!workload.isEmpty() && !WORKLOADS.contains(workload)) {
             throw new IllegalArgumentException(
                     "mutant " + name + " has the unknown workload '" + workload + "'; expected one of " + WORKLOADS);
+        }
+        if (!fault.isEmpty() && faultsOf(workload).noneMatch(fault::equals)) {
+            throw new IllegalArgumentException("mutant " + name + " has the fault '" + fault
+                    + "', which none of its seeds injects; expected one of "
+                    + faultsOf(workload).distinct().sorted().toList());
         }
         if (edits.isEmpty()) {
             throw new IllegalArgumentException("mutant " + name + " changes nothing");
@@ -73,6 +85,7 @@ record Mutant(
                 value(head, name, "rule"),
                 value(head, name, "predicate"),
                 head.getOrDefault("workload", ""),
+                head.getOrDefault("fault", ""),
                 seed == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(seed)),
                 edits);
     }
@@ -112,8 +125,17 @@ record Mutant(
                 knownSeed.stream(), seedsFrom(1).filter(seed -> !knownSeed.equals(OptionalLong.of(seed))));
     }
 
-    /** The seeds with this mutant's workload, without end. */
+    /** The seeds with this mutant's workload and fault, without end. */
     LongStream seedsFrom(long first) {
+        return seedsOf(workload, first)
+                .filter(seed -> fault.isEmpty() || PlannedFaults.of(seed).contains(fault));
+    }
+
+    private static Stream<String> faultsOf(String workload) {
+        return seedsOf(workload, 1).limit(SAMPLE_SEEDS).boxed().flatMap(seed -> PlannedFaults.of(seed).stream());
+    }
+
+    private static LongStream seedsOf(String workload, long first) {
         LongStream all = LongStream.iterate(first, seed -> seed + 1);
         return switch (workload) {
             case "compaction" -> all.filter(seed -> Workload.of(seed).compacted());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.sim.run.PlannedFaults;
 import io.flotilla.sim.run.Workload;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,6 +93,19 @@ class MutantsTest {
                 .allMatch(seed -> Workload.of(seed).stale());
         assertThat(withHeaders("workload: groups").seeds().limit(20))
                 .allMatch(seed -> Workload.of(seed).grouped());
+    }
+
+    @Test
+    void faultLimitsTheSeedsOfTheWorkload() {
+        assertThat(withHeaders("workload: groups", "fault: slow-disks").seeds().limit(5))
+                .allMatch(seed ->
+                        Workload.of(seed).grouped() && PlannedFaults.of(seed).contains("slow-disks"));
+    }
+
+    @Test
+    void faultThatTheWorkloadNeverInjectsIsRejected() {
+        assertThatThrownBy(() -> withHeaders("workload: kv", "fault: slow-disks"))
+                .hasMessageContainingAll("'slow-disks'", "kv-leader-lost");
     }
 
     @Test

@@ -64,7 +64,8 @@ class SeedRunnerTest {
         try (MutantCompiler compiler = new MutantCompiler()) {
             return compiler.compile(
                     "test",
-                    SOURCES.changedFiles(new Mutant("test", "b", "r", "p", "", OptionalLong.empty(), List.of(edit))));
+                    SOURCES.changedFiles(
+                            new Mutant("test", "b", "r", "p", "", "", OptionalLong.empty(), List.of(edit))));
         }
     }
 
