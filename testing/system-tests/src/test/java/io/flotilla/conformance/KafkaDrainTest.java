@@ -1,6 +1,7 @@
 package io.flotilla.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.flotilla.client.NewTopic;
 import io.flotilla.system.support.InProcessCluster;
@@ -84,6 +85,11 @@ class KafkaDrainTest {
         }
 
         restart();
+        // The metadata names a leader before the replica serves requests, and a raw socket does not retry.
+        Await.until(
+                "the leader serves offsets",
+                Duration.ofSeconds(60),
+                () -> assertDoesNotThrow(() -> endOffset("busy")) >= 0);
         assertThat(endOffset("busy")).isEqualTo(acknowledged.get());
     }
 
@@ -109,7 +115,6 @@ class KafkaDrainTest {
     }
 
     private static long endOffset(String topic) throws IOException {
-        CLUSTER.awaitLeader(topic, 0);
         try (KafkaSocket socket = CLUSTER.connect(1)) {
             return socket.call(KafkaRequests.listOffsets(topic, -1), 6, ListOffsetsResponseData.class)
                     .topics()

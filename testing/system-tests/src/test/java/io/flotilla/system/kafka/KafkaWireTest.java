@@ -1,6 +1,7 @@
 package io.flotilla.system.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Lists;
@@ -313,12 +314,17 @@ class KafkaWireTest {
         CLUSTER.node(1).kill();
         CLUSTER.node(1).start();
         CLUSTER.awaitReady(1);
-        CLUSTER.awaitLeader("trimmed", 0);
         kafka.close();
         connect();
-        produce("trimmed", RECORD, 11);
-        produce("trimmed", RECORD, 11);
-        CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("trimmed", 0), 2L));
+        // The metadata names a leader before the replica accepts writes, and a raw socket does not retry.
+        Await.until(
+                "the leader accepts a record",
+                Duration.ofSeconds(60),
+                () -> assertDoesNotThrow(() -> produce("trimmed", RECORD, 11)).errorCode() == 0);
+        assertThat(produce("trimmed", RECORD, 11).baseOffset()).isEqualTo(2);
+        assertThat(CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("trimmed", 0), 2L)))
+                .singleElement()
+                .satisfies(result -> assertThat(result.error()).isEmpty());
 
         var response = kafka.call(KafkaRequests.epochEnd("trimmed"), 4, OffsetForLeaderEpochResponseData.class);
 
