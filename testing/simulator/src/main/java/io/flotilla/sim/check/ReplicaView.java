@@ -6,6 +6,7 @@ import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** A read-only view of one replica: its in-memory state and its files. If the node is down, it has only files. */
 public interface ReplicaView {
@@ -33,4 +34,7 @@ public interface ReplicaView {
 
     /** The batches that are certain to survive a power loss now. */
     StoredLog surviving();
+
+    /** The recovery point on disk; empty if the log has no files, or its directory has no commit journal yet. */
+    OptionalLong recoveryPoint();
 }

@@ -11,7 +11,8 @@ import io.flotilla.sim.check.RunObserver;
 
 /**
  * On {@code synced} topics, an offset that a follower reports or a leader commits is already durable on that replica.
- * This is checked against the simulated disk, independently of the log's own state.
+ * The recovery point covers it too, or recovery would mistake corruption below it for a torn write (R19). Both are
+ * checked against the simulated disk, independently of the log's own state.
  */
 public final class ReportedIsStored implements Predicate, RunObserver {
     private final ClusterView cluster;
@@ -56,5 +57,14 @@ public final class ReportedIsStored implements Predicate, RunObserver {
                 offset,
                 replica.partition(),
                 stored);
+        replica.recoveryPoint()
+                .ifPresent(recoveryPoint -> check(
+                        offset <= Math.max(logStart, recoveryPoint),
+                        "broker %d %s all below %d of %s; its recovery point on disk is %d",
+                        replica.node().id(),
+                        what,
+                        offset,
+                        replica.partition(),
+                        recoveryPoint));
     }
 }

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -66,6 +67,10 @@ final class DiskLogs {
         lastNames = names;
         lastFolders = folders;
         return folders;
+    }
+
+    OptionalLong recoveryPoint(PartitionId partition) {
+        return folders().containsKey(partition) ? journal.recoveryPoint(partition) : OptionalLong.empty();
     }
 
     private static @Nullable PartitionId parse(String folder) {

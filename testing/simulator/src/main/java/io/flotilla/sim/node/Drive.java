@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -55,6 +56,10 @@ public final class Drive {
     Optional<StoredLog> log(PartitionId partition, boolean certain) {
         Map<PartitionId, String> folders = logs.folders();
         return Optional.ofNullable(folders.get(partition)).map(folder -> logs.log(folder, certain));
+    }
+
+    OptionalLong recoveryPoint(PartitionId partition) {
+        return logs.recoveryPoint(partition);
     }
 
     /** Replaces the disk with an empty one or an earlier copy; only while the node is down. */

@@ -8,12 +8,16 @@ import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** The segment bytes that a disk's commit journal holds durably, parsed independently of the broker's code. */
+/**
+ * The segment bytes and recovery points that a disk's commit journal and checkpoint hold durably, parsed independently
+ * of the broker's code.
+ */
 final class JournaledBytes {
     private static final String CHECKPOINT = "offsets";
     private static final int CRC_BYTES = 4;
@@ -41,6 +45,7 @@ final class JournaledBytes {
     private final SimulatedDisk disk;
     private final Map<PartitionId, Patch> patches = new TreeMap<>();
     private final Map<PartitionId, Long> replayFrom = new TreeMap<>();
+    private final Map<PartitionId, Long> recoveryPoints = new TreeMap<>();
 
     /** For each journal file that the checkpoint lists, how far it has been read. */
     private final Map<Long, Integer> positions = new TreeMap<>();
@@ -55,12 +60,22 @@ final class JournaledBytes {
 
     @Nullable
     Patch of(PartitionId partition) {
+        refresh();
+        return patches.get(partition);
+    }
+
+    /** Empty until the directory has a commit journal. */
+    OptionalLong recoveryPoint(PartitionId partition) {
+        refresh();
+        return positions.isEmpty() ? OptionalLong.empty() : OptionalLong.of(recoveryPoints.getOrDefault(partition, 0L));
+    }
+
+    private void refresh() {
         if (changeCount != disk.changeCount("")) {
             changeCount = disk.changeCount("");
             readCheckpoint();
             positions.replaceAll(this::readEntries);
         }
-        return patches.get(partition);
     }
 
     private void readCheckpoint() {
@@ -71,6 +86,7 @@ final class JournaledBytes {
         checkpoint = current;
         patches.clear();
         replayFrom.clear();
+        recoveryPoints.clear();
         positions.clear();
         ByteBuffer bytes = ByteBuffer.wrap(current);
         long format = bytes.hasRemaining() ? bytes.getLong() : 0;
@@ -86,6 +102,12 @@ final class JournaledBytes {
                 replayFrom.put(partition(bytes), bytes.getLong());
             }
             generation = bytes.getLong();
+            while (bytes.hasRemaining()) {
+                PartitionId partition = partition(bytes);
+                bytes.getLong(); // log start offset
+                recoveryPoints.put(partition, bytes.getLong());
+                bytes.getLong(); // high watermark
+            }
         }
     }
 
@@ -98,12 +120,16 @@ final class JournaledBytes {
                 && bytes.getInt(at) == Crc32c.of(bytes, at + CRC_BYTES, at + HEADER_BYTES)) {
             long written = bytes.position(at + GENERATION_INDEX).getLong();
             PartitionId partition = partition(bytes);
-            long segment = bytes.position(bytes.position() + Long.BYTES).getLong();
+            long endOffset = bytes.getLong();
+            long segment = bytes.getLong();
             int position = bytes.getInt();
             int length = bytes.getInt();
             int end = at + HEADER_BYTES + length;
             if (end > bytes.limit() || bytes.getInt() != Crc32c.of(bytes, end - length, end)) {
                 break;
+            }
+            if (written >= generation) {
+                recoveryPoints.merge(partition, endOffset, Math::max);
             }
             if (length == 0) {
                 patches.remove(partition);

@@ -36,6 +36,7 @@ import io.flotilla.server.BrokerPorts;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.security.NodeSecurity;
 import io.flotilla.sim.rpc.KafkaProduceService;
+import io.flotilla.sim.rpc.RejectedProduces;
 import io.flotilla.sim.rpc.StreamMemory;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.Racks;
@@ -167,13 +168,14 @@ public final class NodeWiring {
         loops.add(new LoopDriver(process, made.transactionLoop(), () -> {}));
         loops.add(new LoopDriver(process, made.kvLoop(), () -> {}));
         List<ServerServiceDefinition> internal = new ArrayList<>(made.internalServices());
-        internal.replaceAll(service -> env.network().wire().lateCalls().intercept(process, service));
         if (env.settings().voters().contains(node.id())) {
             ControllerWiring voter = new ControllerWiring(env, process, random);
             controller = voter;
             voter.services().stream().map(BindableService::bindService).forEach(internal::add);
             voter.start();
         }
+        internal.replaceAll(service -> RejectedProduces.intercept(env.world(), service));
+        internal.replaceAll(service -> env.network().wire().lateCalls().intercept(process, service));
         env.network().wire().listen(Node.internalEndpoint(node.id()), process, internal);
         listenForClients(made);
         scheduleMaintenance(made, context.clock());

@@ -17,6 +17,7 @@ import io.flotilla.sim.world.Trace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** Presents a replica to the invariant checks, and detects its changes by comparing with its previous state. */
@@ -184,6 +185,13 @@ final class Replica implements ReplicaView {
     @Override
     public StoredLog surviving() {
         return read(true);
+    }
+
+    @Override
+    public OptionalLong recoveryPoint() {
+        return node.drives().stream()
+                .flatMapToLong(drive -> drive.recoveryPoint(id).stream())
+                .findFirst();
     }
 
     private StoredLog read(boolean certain) {

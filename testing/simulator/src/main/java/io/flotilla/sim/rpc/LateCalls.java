@@ -1,5 +1,6 @@
 package io.flotilla.sim.rpc;
 
+import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
@@ -22,7 +23,7 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
 /**
- * Delays single calls of one method between brokers, or their responses, so that later calls overtake them. A delayed
+ * Delays single calls of one method between nodes, or their responses, so that later calls overtake them. A delayed
  * request runs even if its sender has given up. One instance per run.
  */
 public final class LateCalls {
@@ -32,8 +33,9 @@ public final class LateCalls {
 
     private final Map<String, IntConsumer> triggers = new TreeMap<>();
 
-    /** The calls of transactions, share groups and the key-value store between brokers. */
+    /** The calls that can be delayed. */
     public enum Method {
+        ALTER_PARTITION(ControllerServiceGrpc.getAlterPartitionMethod()),
         ENLIST(TransactionCoordinationServiceGrpc.getEnlistMethod()),
         WRITE_MARKERS(TransactionCoordinationServiceGrpc.getWriteMarkersMethod()),
         RESOLVE(TransactionCoordinationServiceGrpc.getResolveMethod()),

@@ -159,6 +159,9 @@ final class Convergence {
 
     private void await(Straggler straggler) {
         straggler.mustLeave(passUntil);
+        if (cluster.env().world().random("restarted stragglers").nextBoolean()) {
+            straggler.restartWhileRejoining(passUntil);
+        }
         await("Liveness", SERVICE_NANOS_MAX, this::unserved);
     }
 

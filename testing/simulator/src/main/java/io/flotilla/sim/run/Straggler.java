@@ -5,6 +5,8 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.check.Violation;
 import io.flotilla.sim.net.Links;
+import io.flotilla.sim.node.Node;
+import io.flotilla.sim.rpc.LateCalls;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +23,9 @@ final class Straggler {
     private static final long LEAVES_NANOS_MAX = 8 * World.SECOND;
 
     private static final long QUIET_NANOS_MAX = 20 * World.SECOND;
+
+    /** Longer than a restart, and shorter than the timeout of an AlterPartition request. */
+    private static final long PROPOSAL_DELAY_NANOS = 1_500 * World.MS;
 
     private final Cluster cluster;
     private final PartitionId partition;
@@ -82,6 +87,36 @@ final class Straggler {
         }
         links.join(leader, follower);
         links.join(follower, leader);
+    }
+
+    /**
+     * Restarts the follower while the proposal to add it to the ISR is in flight, so that the controller rejects it
+     * (R5). No later fault changes the partition, so the follower rejoins only if the leader proposes again (R12).
+     */
+    void restartWhileRejoining(LongConsumer passUntil) {
+        LateCalls calls = cluster.env().network().wire().lateCalls();
+        calls.delay(LateCalls.Method.ALTER_PARTITION, () -> new LateCalls.Delay(PROPOSAL_DELAY_NANOS, 0, 0));
+        long deadlineNanos = cluster.nowNanos() + QUIET_NANOS_MAX;
+        while (!isInMaximalIsr() && cluster.nowNanos() < deadlineNanos) {
+            passUntil.accept(cluster.nowNanos() + 20 * World.MS);
+        }
+        Node node = cluster.machines().stream()
+                .filter(each -> each.id() == follower)
+                .findFirst()
+                .orElseThrow();
+        node.kill();
+        passUntil.accept(cluster.nowNanos() + 20 * World.MS);
+        calls.delay(LateCalls.Method.ALTER_PARTITION, () -> LateCalls.Delay.NONE);
+        node.start();
+        passUntil.accept(cluster.nowNanos() + 2 * PROPOSAL_DELAY_NANOS);
+    }
+
+    private boolean isInMaximalIsr() {
+        return cluster.node(leader)
+                .replica(partition)
+                .flatMap(ReplicaView::leadership)
+                .filter(state -> state.maximalIsr().contains(follower))
+                .isPresent();
     }
 
     private boolean remains() {

@@ -15,6 +15,7 @@ import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.check.StoredLog;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /** A fake replica, whose state the test sets. */
@@ -137,6 +138,11 @@ final class FakeReplica implements io.flotilla.sim.check.ReplicaView {
     @Override
     public StoredLog stored() {
         return stored;
+    }
+
+    @Override
+    public OptionalLong recoveryPoint() {
+        return OptionalLong.empty();
     }
 
     @Override
