@@ -4,6 +4,7 @@ import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.sim.check.ReplicaView;
@@ -159,10 +160,19 @@ final class Convergence {
 
     private void await(Straggler straggler) {
         straggler.mustLeave(passUntil);
-        if (cluster.env().world().random("restarted stragglers").nextBoolean()) {
+        if (cluster.env().world().random("restarted stragglers").nextBoolean() && isRestartHarmless()) {
             straggler.restartWhileRejoining(passUntil);
         }
         await("Liveness", SERVICE_NANOS_MAX, this::unserved);
+    }
+
+    /** A restart must not cost the quorum, or count as a loss, which would suspend the partition's final checks. */
+    private boolean isRestartHarmless() {
+        var topics = cluster.controller().image().topics();
+        return core.containsAll(cluster.env().settings().voters())
+                && cluster.partitions().stream()
+                        .flatMap(partition -> topics.withId(partition.topic()).stream())
+                        .allMatch(topic -> topic.settings().durability() == Durability.SYNCED);
     }
 
     /** Runs the final reads, after the invariants have checked the healed cluster. */
