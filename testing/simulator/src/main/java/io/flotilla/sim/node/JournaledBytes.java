@@ -128,7 +128,7 @@ final class JournaledBytes {
             if (end > bytes.limit() || bytes.getInt() != Crc32c.of(bytes, end - length, end)) {
                 break;
             }
-            if (written >= generation) {
+            if (written == generation) {
                 recoveryPoints.merge(partition, endOffset, Math::max);
             }
             if (length == 0) {

@@ -174,7 +174,7 @@ public final class NodeWiring {
             voter.services().stream().map(BindableService::bindService).forEach(internal::add);
             voter.start();
         }
-        internal.replaceAll(service -> RejectedProduces.intercept(env.world(), service));
+        internal.replaceAll(service -> RejectedProduces.intercept(env.world(), node.id(), service));
         internal.replaceAll(service -> env.network().wire().lateCalls().intercept(process, service));
         env.network().wire().listen(Node.internalEndpoint(node.id()), process, internal);
         listenForClients(made);

@@ -23,13 +23,13 @@ public final class RejectedProduces {
     private RejectedProduces() {}
 
     /** Returns the service unchanged for two thirds of the seeds. */
-    public static ServerServiceDefinition intercept(World world, ServerServiceDefinition service) {
-        Random random = world.random("rejected produces");
+    public static ServerServiceDefinition intercept(World world, int nodeId, ServerServiceDefinition service) {
         ServerMethodDefinition<?, ?> produce =
                 service.getMethod(LogServiceGrpc.getProduceMethod().getFullMethodName());
-        if (produce == null || random.nextInt(3) != 0) {
+        if (produce == null || world.random("rejected produces").nextInt(3) != 0) {
             return service;
         }
+        Random random = world.random("rejected produces of " + nodeId + " from " + world.nowNanos());
         var result =
                 ServerServiceDefinition.builder(service.getServiceDescriptor().getName());
         service.getMethods().stream().filter(method -> !method.equals(produce)).forEach(result::addMethod);
@@ -62,7 +62,8 @@ public final class RejectedProduces {
             try {
                 ByteString bytes = ByteString.readFrom(stream);
                 boolean rejected = ProduceRequest.parseFrom(bytes).hasSparse() && random.nextInt(REQUESTS_ONE_IN) == 0;
-                return delegate.parse((rejected ? bytes.concat(SUFFIX) : bytes).newInput());
+                byte[] request = (rejected ? bytes.concat(SUFFIX) : bytes).toByteArray();
+                return new Payload(request, request.length).read(delegate);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -28,6 +28,7 @@ final class FakeReplica implements io.flotilla.sim.check.ReplicaView {
     private Optional<LeaderState> leadership = Optional.empty();
     Optional<PartitionLog> log = Optional.empty();
     StoredLog stored = StoredLog.EMPTY;
+    OptionalLong recoveryPoint = OptionalLong.empty();
 
     FakeReplica(FakeCluster cluster, FakeNode node) {
         this.cluster = cluster;
@@ -142,7 +143,7 @@ final class FakeReplica implements io.flotilla.sim.check.ReplicaView {
 
     @Override
     public OptionalLong recoveryPoint() {
-        return OptionalLong.empty();
+        return recoveryPoint;
     }
 
     @Override

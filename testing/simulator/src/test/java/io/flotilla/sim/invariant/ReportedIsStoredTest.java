@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.sim.check.StoredLog;
 import io.flotilla.sim.check.Violation;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,6 +48,20 @@ class ReportedIsStoredTest {
     @Test
     void committingBeyondTheDurableEndIsAViolation() {
         assertThatThrownBy(() -> commits(4)).isInstanceOf(Violation.class);
+    }
+
+    @Test
+    void reportingBeyondTheRecoveryPointIsAViolation() {
+        cluster.replica(2).recoveryPoint = OptionalLong.of(1);
+        assertThatCode(() -> reports(1)).doesNotThrowAnyException();
+        assertThatThrownBy(() -> reports(3)).hasMessageContaining("recovery point on disk is 1");
+    }
+
+    @Test
+    void committingBeyondTheRecoveryPointIsAViolation() {
+        cluster.replica(1).recoveryPoint = OptionalLong.of(1);
+        assertThatCode(() -> commits(1)).doesNotThrowAnyException();
+        assertThatThrownBy(() -> commits(3)).hasMessageContaining("recovery point on disk is 1");
     }
 
     @Test
