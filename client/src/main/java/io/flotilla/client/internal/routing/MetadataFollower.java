@@ -31,8 +31,8 @@ public final class MetadataFollower {
     static final long PROBE_TIMEOUT_MS = 1_000;
 
     /**
-     * If the metadata stays suspect and unchanged for this long, the watch moves to another broker even if this one
-     * responds, because it may be partitioned from the controller.
+     * If the metadata stays suspect and unchanged for this long in total, the watch moves to another broker even if
+     * this one responds, because it may be partitioned from the controller.
      */
     static final long MOVE_ON_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(3_000);
 
@@ -69,6 +69,12 @@ public final class MetadataFollower {
     private long pauseNanos = NO_PAUSE_DUE;
 
     private long suspectSinceNanos = NEVER;
+
+    /**
+     * How long the unchanged metadata had been suspect when the suspicion was last cleared. A seek, a pause or an abort
+     * clears it without proving that the metadata is current, so the next suspicion continues from here.
+     */
+    private long suspectedForNanos;
 
     public MetadataFollower(
             WatchTransport transport, List<Endpoint> bootstrap, Backoff.Limits pauses, RandomGenerator random) {
@@ -198,13 +204,16 @@ public final class MetadataFollower {
     /** Marks the metadata as possibly stale, because a leader is unknown or not responding. */
     public void suspectStale(long nowNanos) {
         if (suspectSinceNanos == NEVER) {
-            suspectSinceNanos = nowNanos;
+            suspectSinceNanos = nowNanos - suspectedForNanos;
         }
     }
 
-    /** Clears the suspicion: all leaders are responding. */
+    /** Clears the suspicion as of the last {@link #advance}: no request is waiting for a leader. */
     public void clearSuspicion() {
-        suspectSinceNanos = NEVER;
+        if (suspectSinceNanos != NEVER) {
+            suspectedForNanos = now - suspectSinceNanos;
+            suspectSinceNanos = NEVER;
+        }
     }
 
     /** Runs all due work. Returns nanoseconds until the next timer. */
@@ -236,8 +245,9 @@ public final class MetadataFollower {
             current.received = false;
             current.receivedNanos = now;
         }
-        if (current.changed && suspectSinceNanos != NEVER) {
-            suspectSinceNanos = now;
+        if (current.changed) {
+            suspectedForNanos = 0;
+            suspectSinceNanos = suspectSinceNanos == NEVER ? NEVER : now;
         }
         current.changed = false;
         if (!current.responded) {

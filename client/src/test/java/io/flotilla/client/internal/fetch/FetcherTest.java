@@ -108,6 +108,23 @@ class FetcherTest {
         assertThat(watches.opened()).isEqualTo(2);
     }
 
+    /** A transactional application seeks to its committed offsets after each abort. */
+    @Test
+    void metadataWatchLeavesAnIsolatedLeaderAlthoughTheConsumerKeepsSeeking() {
+        fetcher.assign(SONGS_0, 1, 0);
+        after(0);
+        led(0);
+        FlotillaError notLeader = FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "isolated");
+        for (int i = 1; i <= 50; i++) {
+            after(100);
+            List.copyOf(leaders.reads()).forEach(read -> leaders.respond(read, notLeader));
+            if (i % 10 == 0) {
+                fetcher.assign(SONGS_0, i, 0);
+            }
+        }
+        assertThat(watches.opened()).isEqualTo(2);
+    }
+
     @Test
     void stalledPositionValidationMovesTheMetadataWatchToAnotherBroker() {
         fetcher.await(SONGS_0, 1, null);

@@ -188,6 +188,38 @@ class MetadataFollowerTest {
     }
 
     @Test
+    void periodsOfSuspicionAddUpUntilTheWatchMoves() {
+        following();
+        suspectFor(2_000);
+        after(60_000);
+        suspectFor(900);
+        assertThat(brokers.closed).isZero();
+        suspectFor(100);
+        assertThat(brokers.closed).isOne();
+
+        after(2_000);
+        brokers.probes.forEach(WatchTransport.ProbeListener::alive);
+        suspectFor(2_900);
+        assertThat(brokers.closed).isOne();
+    }
+
+    @Test
+    void metadataChangeDiscardsEarlierPeriodsOfSuspicion() {
+        following();
+        suspectFor(2_000);
+        brokers.listener.updated(update(100, false, topic(2, 1)));
+        after(0);
+        suspectFor(2_000);
+        assertThat(brokers.closed).isZero();
+    }
+
+    private void suspectFor(long ms) {
+        follower.suspectStale(now);
+        after(ms);
+        follower.clearSuspicion();
+    }
+
+    @Test
     void watchThatIsNotSuspectIsNeitherProbedNorMoved() {
         following();
         follower.suspectStale(now);
