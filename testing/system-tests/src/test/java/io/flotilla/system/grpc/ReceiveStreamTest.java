@@ -178,10 +178,11 @@ class ReceiveStreamTest {
         }
 
         var last = open(subscription("poison"));
-        assertThat(describe(read(last, 1))).containsExactly("0#5");
+        List<List<String>> deliveries = List.of(
+                describe(read(last, 1)), describe(receive("poison", 20_000)), describe(receive("poison", 20_000)));
 
-        assertThat(describe(receive("poison", 20_000))).containsExactly("1#5");
-        assertThat(describe(receive("poison", 20_000))).containsExactly("2#5");
+        // The cancelled stream's pending Receive may lock a record, and return it after the next one was delivered.
+        assertThat(deliveries).containsExactlyInAnyOrder(List.of("0#5"), List.of("1#5"), List.of("2#5"));
     }
 
     @Test
