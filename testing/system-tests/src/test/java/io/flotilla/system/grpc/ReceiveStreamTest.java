@@ -172,17 +172,17 @@ class ReceiveStreamTest {
     void recordThatCrashesEveryStreamDoesNotTakeItsNeighboursWithIt() throws Exception {
         publish("poison", 3, 1);
         for (int attempt = 1; attempt < 5; attempt++) {
-            var stream = open(subscription("poison"));
+            // A full window leaves no Receive in flight, which could briefly lock a record after the cancellation.
+            var stream = open(subscription("poison").setPrefetch(3));
             read(stream, 3);
             stream.cancel("the worker crashed", null);
         }
 
         var last = open(subscription("poison"));
-        List<List<String>> deliveries = List.of(
-                describe(read(last, 1)), describe(receive("poison", 20_000)), describe(receive("poison", 20_000)));
+        assertThat(describe(read(last, 1))).containsExactly("0#5");
 
-        // The cancelled stream's pending Receive may lock a record, and return it after the next one was delivered.
-        assertThat(deliveries).containsExactlyInAnyOrder(List.of("0#5"), List.of("1#5"), List.of("2#5"));
+        assertThat(describe(receive("poison", 20_000))).containsExactly("1#5");
+        assertThat(describe(receive("poison", 20_000))).containsExactly("2#5");
     }
 
     @Test
