@@ -306,6 +306,18 @@ public final class PartitionLog {
         return compaction.abortCleaningAndRun(segments, () -> truncateSegments(offset));
     }
 
+    /**
+     * Truncates to the first offset of a transaction. That can remove the marker of an overlapping one, which a
+     * producer snapshot then shows as open although its batches are already cleaned. Such a one is truncated too.
+     */
+    public void truncateTransaction(long firstOffset) {
+        long offset = firstOffset;
+        while (offset < logEnd) {
+            truncateTo(offset);
+            offset = ProducerStateLoader.firstCleanedOpenOffset(producers, segments.all(), logStart);
+        }
+    }
+
     private long truncateSegments(long offset) {
         view = newView();
         var cut = Truncation.at(segments, offset);

@@ -29,6 +29,19 @@ public final class ProducerStateLoader {
         return producers;
     }
 
+    /** The start of the oldest open transaction whose first batch is already cleaned; Long.MAX_VALUE if none. */
+    static long firstCleanedOpenOffset(ProducerState producers, List<LogSegment> segments, long logStart) {
+        var offsets =
+                new TreeSet<>(producers.openTransactions().tailMap(logStart).keySet());
+        offsets.add(Long.MAX_VALUE);
+        replay(segments, offsets.first(), batch -> {
+            if (batch.isTransactional()) {
+                offsets.remove(batch.baseOffset());
+            }
+        });
+        return offsets.first();
+    }
+
     /** Visits the headers of the batches from this offset on. Transaction markers are whole and verified. */
     static void replay(List<LogSegment> segments, long from, Consumer<BatchView> visitor) {
         for (var segment : segments) {

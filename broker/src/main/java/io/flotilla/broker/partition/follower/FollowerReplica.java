@@ -167,7 +167,7 @@ public final class FollowerReplica implements ReplicaRole {
         } else if (mayMissMarker(header, batches)) {
             long end = context.log().logEnd();
             refetchedOffset = firstOpenOffset();
-            context.log().truncateTo(refetchedOffset);
+            context.log().truncateTransaction(refetchedOffset);
             context.logDeletion(context.log().logEnd(), end, "the leader may have removed their transaction's marker");
             truncated();
         } else if (batches.hasRemaining() && !context.space().acceptsFollowerAppends()) {

@@ -104,6 +104,32 @@ class TransactionCleaningTest {
                 .containsExactly("k=3");
     }
 
+    @Test
+    void truncatingATransactionDoesNotReopenACleanedOne() {
+        transaction(3, 0, "a=earlier", true);
+        log.appendAsLeader(data(1, 0, 0, "b=overlapping"), 0, 1_000);
+        log.appendAsLeader(data(2, 0, 0, "c=open"), 0, 1_000);
+        end(log, 1, true);
+        clean();
+
+        log.truncateTransaction(3);
+
+        assertThat(log.producers().openTransactions()).isEmpty();
+        assertThat(log.logEnd()).isEqualTo(2);
+    }
+
+    @Test
+    void truncatingATransactionKeepsAnOverlappingOneThatIsNotCleaned() {
+        log.appendAsLeader(data(1, 0, 0, "b=overlapping"), 0, 1_000);
+        log.appendAsLeader(data(2, 0, 0, "c=open"), 0, 1_000);
+        end(log, 1, true);
+
+        log.truncateTransaction(1);
+
+        assertThat(log.producers().openTransactions()).containsOnlyKeys(0L);
+        assertThat(log.logEnd()).isOne();
+    }
+
     private void transaction(long producerId, int epoch, String record, boolean commit) {
         log.appendAsLeader(data(producerId, epoch, 0, record), 0, 1_000);
         end(log, producerId, commit);
