@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 13);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 14);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
@@ -72,6 +72,9 @@ public record FeatureRange(int min, int max) {
      * consumers to followers.
      */
     public static final int BROKER_REMOVAL = 13;
+
+    /** From this level on: a partition that is created below min ISR has its other replicas in the ELR. */
+    public static final int INITIAL_ELR = 14;
 
     public FeatureRange {
         if (min < 1 || max < min) {

@@ -67,7 +67,7 @@ final class CreatePartitions {
         TopicImage topic = draft.image().topics().named(name).orElseThrow();
         int present = topic.partitions().size();
         for (int i = 0; i < placed.size(); i++) {
-            PartitionState state = CreateTopics.newPartition(draft.brokers(), placed.get(i), draft.nextRevision());
+            PartitionState state = CreateTopics.newPartition(draft, topic.settings(), placed.get(i));
             draft.add(new PartitionSet(topic.id(), present + i, NewHistory.ofAddedPartition(draft.image(), state)));
         }
     }

@@ -6,12 +6,13 @@ import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.image.BrokersImage;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicSettings;
 import io.flotilla.model.wire.ClusterViews;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
@@ -88,26 +89,35 @@ public final class CreateTopics {
     private static void create(Draft draft, NewTopic plan, List<List<Integer>> assignments) {
         TopicId id = plan.id();
         draft.add(new TopicCreated(plan.name(), id));
-        List<MetadataRecord> records = new ArrayList<>();
-        plan.configs().forEach((key, value) -> records.add(new TopicConfigSet(id, key, Optional.of(value))));
+        List<MetadataRecord> configs = new ArrayList<>();
+        plan.configs().forEach((key, value) -> configs.add(new TopicConfigSet(id, key, Optional.of(value))));
+        draft.add(configs);
+        TopicSettings settings = draft.image().topics().withId(id).orElseThrow().settings();
+        List<MetadataRecord> partitions = new ArrayList<>();
         for (int number = 0; number < assignments.size(); number++) {
-            records.add(new PartitionSet(
-                    id, number, newPartition(draft.brokers(), assignments.get(number), draft.nextRevision())));
+            partitions.add(new PartitionSet(id, number, newPartition(draft, settings, assignments.get(number))));
         }
-        draft.add(records);
+        draft.add(partitions);
     }
 
-    /** Returns the initial state of a partition, led by the first replica whose broker is in service. */
-    static PartitionState newPartition(BrokersImage brokers, List<Integer> replicas, long revision) {
+    /**
+     * Returns the initial state of a partition, led by the first replica whose broker is in service. Below min ISR it
+     * commits nothing, so the empty logs of the other replicas are complete, and they form the ELR.
+     */
+    static PartitionState newPartition(Draft draft, TopicSettings settings, List<Integer> replicas) {
         List<Replica> logs = new ArrayList<>(replicas.size()); // no streams: this is a hot path
         List<Integer> isr = new ArrayList<>(replicas.size());
         for (int id : replicas) {
-            logs.add(new Replica(id, revision));
-            if (brokers.eligible(id)) {
+            logs.add(new Replica(id, draft.nextRevision()));
+            if (draft.brokers().eligible(id)) {
                 isr.add(id);
             }
         }
-        return new PartitionState(logs, isr, List.of(), isr.get(0), 0, 0, PartitionState.NO_LEADER, PartitionPlan.NONE);
+        boolean hasElr = isr.size() < settings.minInsyncReplicas(replicas.size())
+                && draft.image().featureLevel() >= FeatureRange.INITIAL_ELR;
+        List<Integer> elr =
+                hasElr ? replicas.stream().filter(id -> !isr.contains(id)).toList() : List.of();
+        return new PartitionState(logs, isr, elr, isr.get(0), 0, 0, PartitionState.NO_LEADER, PartitionPlan.NONE);
     }
 
     /** Fills in the topics' current descriptions; a cached response holds only their names and ids. */

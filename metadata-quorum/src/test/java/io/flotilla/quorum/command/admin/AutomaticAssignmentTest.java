@@ -24,11 +24,50 @@ class AutomaticAssignmentTest {
         assertThat(partitions()).hasSize(6).allSatisfy(state -> {
             assertThat(state.replicaIds()).containsExactlyInAnyOrder(1, 2, 3);
             assertThat(state.isr()).containsExactlyInAnyOrder(1, 2);
+            assertThat(state.elr()).isEmpty();
             assertThat(state.leader()).isIn(1, 2);
         });
         assertThat(partitions())
                 .extracting(state -> state.replicaIds().get(0))
                 .containsExactlyInAnyOrder(1, 1, 2, 2, 3, 3);
+    }
+
+    @Test
+    void partitionsCreatedBelowMinIsrSurviveTheLossOfTheirFirstLeader() {
+        cluster.fence(2, 3);
+        create(3);
+        Operations.run(cluster, Operations.partitions("orders", 7));
+
+        cluster.fence(1);
+        cluster.unfence(2);
+
+        assertThat(partitions()).hasSize(7).allSatisfy(state -> {
+            assertThat(state.leader()).isEqualTo(2);
+            assertThat(state.elr()).containsExactlyInAnyOrder(1, 3);
+        });
+    }
+
+    @Test
+    void fencedReplicasAreNotEligibleIfTheTopicCanCommitWithoutThem() {
+        cluster.fence(2, 3);
+
+        cluster.accepted(TestCluster.create(cluster.newTopic("orders")
+                .setPartitions(1)
+                .setReplicationFactor(3)
+                .putConfigs("min.insync.replicas", "1")));
+        Operations.run(cluster, Operations.partitions("orders", 2));
+
+        assertThat(partitions()).hasSize(2).allMatch(state -> state.elr().isEmpty());
+    }
+
+    @Test
+    void featureLevelThirteenStartsWithAnEmptyElr() {
+        cluster = TestCluster.atLevel(13, 3);
+        cluster.fence(2, 3);
+
+        create(3);
+
+        assertThat(partitions()).hasSize(6).allMatch(state -> state.elr().isEmpty());
     }
 
     @Test

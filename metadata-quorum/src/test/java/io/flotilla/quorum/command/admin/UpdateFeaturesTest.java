@@ -23,7 +23,7 @@ class UpdateFeaturesTest {
     void loweringTheFeatureLevelIsRejected() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(13);
+        assertThat(cluster.image().featureLevel()).isEqualTo(14);
     }
 
     @Test
@@ -40,15 +40,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(13)));
+                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(14)));
     }
 
     @Test
     void levelThatABrokerDoesNotSupportIsRejected() {
-        UpdateFeaturesResponse refused = update(14);
+        UpdateFeaturesResponse refused = update(15);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 13, not 14");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 14, not 15");
     }
 
     private UpdateFeaturesResponse update(int level) {
