@@ -307,14 +307,19 @@ public final class PartitionLog {
     }
 
     /**
-     * Truncates to the first offset of a transaction. That can remove the marker of an overlapping one, which a
-     * producer snapshot then shows as open although its batches are already cleaned. Such a one is truncated too.
+     * Where to truncate in order to refetch the transaction that starts at this offset. Truncation can remove the
+     * marker of an overlapping one, which a producer snapshot then shows as open although its batches are already
+     * cleaned. Such a one must be refetched too.
      */
-    public void truncateTransaction(long firstOffset) {
+    public long refetchOffset(long firstOffset) {
         long offset = firstOffset;
-        while (offset < logEnd) {
-            truncateTo(offset);
-            offset = ProducerStateLoader.firstCleanedOpenOffset(producers, segments.all(), logStart);
+        while (true) {
+            long end = Truncation.at(segments, offset).end();
+            var remaining = ProducerStateLoader.upTo(storage, segments.all(), end);
+            offset = ProducerStateLoader.firstCleanedOpenOffset(remaining, segments.all(), logStart);
+            if (offset >= end) {
+                return end;
+            }
         }
     }
 

@@ -25,7 +25,11 @@ public final class ProducerStateLoader {
         var snapshot = newestSnapshot(storage, new TreeSet<>(storage.files()), end);
         var producers = snapshot == null ? new ProducerState(storage.config().producers()) : snapshot.producers();
         long from = snapshot == null ? segments.get(0).baseOffset() : snapshot.offset();
-        replay(segments, from, producers::update);
+        replay(segments, from, batch -> {
+            if (batch.baseOffset() < end) {
+                producers.update(batch);
+            }
+        });
         return producers;
     }
 

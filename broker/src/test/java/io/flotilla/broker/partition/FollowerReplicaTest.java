@@ -18,6 +18,8 @@ import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How a follower fetches, truncates and reports. */
 class FollowerReplicaTest {
@@ -138,8 +140,9 @@ class FollowerReplicaTest {
         assertThat(partition.log().lastEpoch()).isEqualTo(3);
     }
 
-    @Test
-    void followerRestoredFromAnOlderCopyRefetchesATransactionWhoseMarkerMayBeGone() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void followerRestoredFromAnOlderCopyRefetchesATransactionWhoseMarkerMayBeGone(boolean diskWasFull) {
         ByteBuffer open = TestBatches.idempotent(7, 0, 2);
         BatchPatch.transactional(BatchView.at(open, 0), true);
         BatchPatch.assign(BatchView.at(open, 0), 1, EPOCH, 1_000);
@@ -148,6 +151,12 @@ class FollowerReplicaTest {
 
         ByteBuffer filler = BatchRewrite.filler(BatchView.at(TestBatches.stored(2, EPOCH, 3), 0), 2);
         BatchPatch.lastMarkerOffset(BatchView.at(filler, 0), 2);
+        if (diskWasFull) {
+            partition.storage.setCheckpointFull(true);
+            partition.receives(2, 9, filler.duplicate()).after(1_000);
+            assertThat(partition.events).containsExactly("full");
+            partition.storage.setCheckpointFull(false);
+        }
 
         partition.receives(2, 9, filler);
         assertThat(partition.lastFetch().logEnd()).isEqualTo(1);

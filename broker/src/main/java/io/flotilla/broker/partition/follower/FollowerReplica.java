@@ -166,8 +166,9 @@ public final class FollowerReplica implements ReplicaRole {
             discard(discarded.reason());
         } else if (mayMissMarker(header, batches)) {
             long end = context.log().logEnd();
-            refetchedOffset = firstOpenOffset();
-            context.log().truncateTransaction(refetchedOffset);
+            long firstOpen = firstOpenOffset();
+            context.log().truncateTo(context.log().refetchOffset(firstOpen));
+            refetchedOffset = firstOpen; // only now: on a full disk the truncation throws, and is retried
             context.logDeletion(context.log().logEnd(), end, "the leader may have removed their transaction's marker");
             truncated();
         } else if (batches.hasRemaining() && !context.space().acceptsFollowerAppends()) {

@@ -112,7 +112,7 @@ class TransactionCleaningTest {
         end(log, 1, true);
         clean();
 
-        log.truncateTransaction(3);
+        log.truncateTo(log.refetchOffset(3));
 
         assertThat(log.producers().openTransactions()).isEmpty();
         assertThat(log.logEnd()).isEqualTo(2);
@@ -124,7 +124,7 @@ class TransactionCleaningTest {
         log.appendAsLeader(data(2, 0, 0, "c=open"), 0, 1_000);
         end(log, 1, true);
 
-        log.truncateTransaction(1);
+        log.truncateTo(log.refetchOffset(1));
 
         assertThat(log.producers().openTransactions()).containsOnlyKeys(0L);
         assertThat(log.logEnd()).isOne();
