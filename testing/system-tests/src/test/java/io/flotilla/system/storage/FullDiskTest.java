@@ -19,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,6 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class FullDiskTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int MIB = 1 << 20;
+    private static final int PAGE_BYTES = 4096;
     private static final int DISK_MIB = 48;
     private static final int FREE_MIB_MIN = 16;
     private static final int RESUME_BYTES = FREE_MIB_MIN * MIB / 8 * 9;
@@ -80,10 +80,11 @@ class FullDiskTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "filling").valuesOf(VALUE_CHARS)) {
             Await.until("the node logs low disk space", TIMEOUT, FullDiskTest::isLowOnSpace);
             assertThat(DISK.freeBytes()).isBetween(FREE_MIB_MIN / 2L * MIB, FREE_MIB_MIN * (long) MIB);
+            File disk = DISK.path().toFile();
             Await.until(
                     "releasing the commit journal cannot resume writes",
                     TIMEOUT,
-                    () -> isLowOnSpace() && journalBytes() + DISK.freeBytes() < RESUME_BYTES);
+                    () -> disk.getTotalSpace() - bytesWithoutJournal(disk) < RESUME_BYTES && isLowOnSpace());
 
             assertThatThrownBy(FullDiskTest::produceOne)
                     .hasMessageContaining("KAFKA_STORAGE_ERROR")
@@ -138,9 +139,14 @@ class FullDiskTest {
         return output.lastIndexOf(LOW) > output.lastIndexOf(RESUMED);
     }
 
-    private static long journalBytes() {
-        File[] files = DISK.path().resolve("data").toFile().listFiles((parent, name) -> name.contains("journal"));
-        return Stream.of(Objects.requireNonNull(files)).mapToLong(File::length).sum();
+    /** Adds up files, because the free space misses a journal file that is unlinked but not yet released. */
+    private static long bytesWithoutJournal(File file) {
+        File[] children = file.listFiles((parent, name) -> !name.contains("journal"));
+        return children == null
+                ? (file.length() + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES
+                : Stream.of(children)
+                        .mapToLong(FullDiskTest::bytesWithoutJournal)
+                        .sum();
     }
 
     private static void produceOne() {

@@ -105,6 +105,7 @@ class LogDirsTest {
             load.awaitMore(RECORDS);
 
             fault.run();
+            load.valuesOf(1); // the bytes to verify must not grow with the duration of the failover
 
             Await.untilNoneMissing(
                     TIMEOUT,
@@ -112,7 +113,7 @@ class LogDirsTest {
             Await.untilNoneMissing(
                     TIMEOUT,
                     () -> hit.stream().anyMatch(partition -> isInSync(name, partition, victim)) ? "still in sync" : "");
-            load.awaitMore(RECORDS);
+            load.valuesOf(VALUE_CHARS).awaitMore(AckedLoad.IN_FLIGHT_MAX + RECORDS);
             load.verify().assertNoFailures().assertIntact();
         }
         assertThat(CLUSTER.node(victim).isRunning()).isTrue();
