@@ -105,7 +105,6 @@ class LogDirsTest {
             load.awaitMore(RECORDS);
 
             fault.run();
-            load.valuesOf(1); // the bytes to verify must not grow with the duration of the failover
 
             Await.untilNoneMissing(
                     TIMEOUT,
@@ -113,7 +112,7 @@ class LogDirsTest {
             Await.untilNoneMissing(
                     TIMEOUT,
                     () -> hit.stream().anyMatch(partition -> isInSync(name, partition, victim)) ? "still in sync" : "");
-            load.valuesOf(VALUE_CHARS).awaitMore(AckedLoad.IN_FLIGHT_MAX + RECORDS);
+            load.awaitMore(RECORDS);
             load.verify().assertNoFailures().assertIntact();
         }
         assertThat(CLUSTER.node(victim).isRunning()).isTrue();

@@ -40,8 +40,7 @@ public final class AckedLoad implements AutoCloseable {
     /** The number of keys. Record n has the value n and the key "key-" followed by {@code n % KEYS}. */
     public static final int KEYS = 97;
 
-    public static final int IN_FLIGHT_MAX = 2_000;
-
+    private static final int IN_FLIGHT_MAX = 2_000;
     private static final int UNCONSUMED_MAX = 5_000;
     private static final int BURSTS_PER_SECOND = 250;
     private static final long PAUSE_NANOS = 1_000_000_000 / BURSTS_PER_SECOND;
