@@ -7,6 +7,7 @@ import io.flotilla.model.time.SystemClock;
 import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.model.wire.SplicedMessage;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -34,6 +35,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -123,7 +125,17 @@ class PeerTransportTest {
 
     @Test
     void aPeerThatCancelsReleasesTheResponseThatItDidNotRead() throws Exception {
-        BlockingClientCall<Batches, Batches> peer = open();
+        // A blocking call would request one response, which could arrive before the cancellation.
+        ClientCall<Batches, Batches> peer = channel.newCall(METHOD, CallOptions.DEFAULT);
+        var status = new CompletableFuture<Status>();
+        peer.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onClose(Status closed, Metadata trailers) {
+                        status.complete(closed);
+                    }
+                },
+                new Metadata());
         ServerCall<Batches, Batches> call = calls.take();
         Batches last = Batches.random(LARGE);
         call.sendMessage(Batches.random(LARGE));
@@ -134,7 +146,7 @@ class PeerTransportTest {
 
         peer.cancel("the follower stops", null);
 
-        assertThatThrownBy(peer::read).hasMessageContaining("CANCELLED"); // a blocking call runs only when polled
+        assertThat(status.get().getCode()).isEqualTo(Status.Code.CANCELLED);
         last.closed.await();
     }
 
