@@ -307,11 +307,19 @@ public final class PartitionLog {
     }
 
     /**
-     * Where to truncate in order to refetch the transaction that starts at this offset. Truncation can remove the
-     * marker of an overlapping one, which a producer snapshot then shows as open although its batches are already
-     * cleaned. Such a one must be refetched too.
+     * Truncates in order to refetch the transaction that starts at this offset. That can remove the marker of an
+     * overlapping one, which a producer snapshot then shows as open although its batches are already cleaned. Such a
+     * one is truncated too.
      */
-    public long refetchOffset(long firstOffset) {
+    public void truncateTransaction(long firstOffset) {
+        checkWritable();
+        compaction.abortCleaningAndRun(segments, () -> {
+            view = newView(); // cleaned segments may have been installed, and the search can throw
+            return truncateSegments(refetchOffset(firstOffset));
+        });
+    }
+
+    private long refetchOffset(long firstOffset) {
         long offset = firstOffset;
         while (true) {
             long end = Truncation.at(segments, offset).end();

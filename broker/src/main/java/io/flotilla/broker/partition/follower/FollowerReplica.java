@@ -167,7 +167,7 @@ public final class FollowerReplica implements ReplicaRole {
         } else if (mayMissMarker(header, batches)) {
             long end = context.log().logEnd();
             long firstOpen = firstOpenOffset();
-            context.log().truncateTo(context.log().refetchOffset(firstOpen));
+            context.log().truncateTransaction(firstOpen);
             refetchedOffset = firstOpen; // only now: on a full disk the truncation throws, and is retried
             context.logDeletion(context.log().logEnd(), end, "the leader may have removed their transaction's marker");
             truncated();

@@ -29,6 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compaction of a log with transactions. Every batch has its own segment. */
 class TransactionCleaningTest {
@@ -104,15 +106,19 @@ class TransactionCleaningTest {
                 .containsExactly("k=3");
     }
 
-    @Test
-    void truncatingATransactionDoesNotReopenACleanedOne() {
+    @ParameterizedTest(name = "cleaned segments installed: {0}")
+    @ValueSource(booleans = {true, false})
+    void truncatingATransactionDoesNotReopenACleanedOne(boolean installed) {
         transaction(3, 0, "a=earlier", true);
         log.appendAsLeader(data(1, 0, 0, "b=overlapping"), 0, 1_000);
         log.appendAsLeader(data(2, 0, 0, "c=open"), 0, 1_000);
         end(log, 1, true);
-        clean();
+        cleanWithoutInstalling();
+        if (installed) {
+            log.installCleanedSegments();
+        }
 
-        log.truncateTo(log.refetchOffset(3));
+        log.truncateTransaction(3);
 
         assertThat(log.producers().openTransactions()).isEmpty();
         assertThat(log.logEnd()).isEqualTo(2);
@@ -124,7 +130,7 @@ class TransactionCleaningTest {
         log.appendAsLeader(data(2, 0, 0, "c=open"), 0, 1_000);
         end(log, 1, true);
 
-        log.truncateTo(log.refetchOffset(1));
+        log.truncateTransaction(1);
 
         assertThat(log.producers().openTransactions()).containsOnlyKeys(0L);
         assertThat(log.logEnd()).isOne();
@@ -135,8 +141,13 @@ class TransactionCleaningTest {
         end(log, producerId, commit);
     }
 
-    /** Rolls the log with a record of another key, commits everything, and runs the cleaner. */
     private void clean() {
+        cleanWithoutInstalling();
+        log.installCleanedSegments();
+    }
+
+    /** Rolls the log with a record of another key, commits everything, and runs the cleaner. */
+    private void cleanWithoutInstalling() {
         byte[] other = {(byte) fillerSequence++};
         log.appendAsLeader(
                 new RecordBatchBuilder(Codec.NONE, 0).add(1_000, other, other).build(), 0, 1_000);
@@ -145,7 +156,6 @@ class TransactionCleaningTest {
         log.completeSync(flush);
         log.updateHighWatermark(log.durableEnd());
         assertThat(cleaner.cleanDirtyLogs()).isEqualTo(1);
-        log.installCleanedSegments();
     }
 
     private List<BatchView> batches() {
