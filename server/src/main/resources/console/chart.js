@@ -41,11 +41,11 @@ export class Chart {
     const legend = this.names.map((name, i) =>
       h("span", { className: `series-${i}` }, `● ${name} `, h("b", {}, this.format(values[i]))),
     );
-    fill(this.element, div("row legend", ...legend), this.#draw(now));
+    fill(this.element, div("row legend", ...legend), this.#draw(now, values));
   }
 
-  /** @param {number} now */
-  #draw(now) {
+  /** @param {number} now @param {number[]} latest */
+  #draw(now, latest) {
     const windowMs = Math.max(WINDOW_MIN_MS, now - this.#samples[0].atMs);
     const max = axisMax(Math.max(...this.#samples.flatMap(({ values }) => values)));
     /** @param {number} atMs */
@@ -64,12 +64,13 @@ export class Chart {
       ]),
       clock(now - windowMs, "start"),
       clock(now, "end"),
-      ...this.names.map((_, i) =>
+      ...latest.flatMap((value, i) => [
         svg("polyline", {
           class: `series-${i}`,
           points: this.#samples.map(({ atMs, values }) => `${x(atMs)},${y(values[i])}`).join(" "),
         }),
-      ),
+        svg("circle", { class: `series-${i}`, cx: WIDTH, cy: y(value), r: 3 }), // a line of one sample is invisible
+      ]),
     );
   }
 }

@@ -33,7 +33,7 @@ export function showOverview(page) {
       ["ID", (voter) => voter.node_id],
       ["Address", (voter) => voter.endpoint],
       ["Role", voterRole],
-      ["Lag, entries", (voter) => count(voter.lag), "number"],
+      ["Lag, entries", (voter) => (voter.lag < 0 ? "unknown" : count(voter.lag)), "number"],
     ],
     "",
   );

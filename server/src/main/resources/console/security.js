@@ -34,7 +34,7 @@ export function showSecurity(page) {
   }
   page.start("Users and ACLs", search);
   const alert = new Alert();
-  page.add(muted("Change them with flotilla users and flotilla acls. Users with a certificate or a token need no password here."));
+  page.add(muted("To change them, run the commands “flotilla users” and “flotilla acls”. Users with a certificate or a token need no password."));
   page.add(card("Users with a password", userTable.element), card("ACLs", alert.element, aclTable.element));
   page.poll(async () => {
     /** @type {{credentials: {user: string, mechanism: string}[]}} */

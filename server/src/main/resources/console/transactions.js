@@ -66,7 +66,9 @@ async function inspect(page, id) {
     fill(
       details,
       h("p", {}, startMs < 0 ? "The transaction has ended." : `Started at ${time(startMs)}.`),
-      ...topics.map(({ topic, partitions }) => div("", "Writes to ", link("topics", topic), `, partitions ${partitions.join(", ")}`)),
+      ...topics.map(({ topic, partitions }) =>
+        div("", "Writes to ", link("topics", topic), partitions.length === 1 ? ", partition " : ", partitions ", partitions.join(", ")),
+      ),
       ...groups.map((group) => div("", "Commits offsets of ", link("groups", group))),
     );
   } catch (error) {

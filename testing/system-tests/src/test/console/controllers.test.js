@@ -26,6 +26,7 @@ test("a killed controller shows as down", async () => {
   const id = await killActiveController();
   await see("Degraded: 1 controller down");
   assert.equal(await row("down").locator("td").first().textContent(), id);
+  assert.match(await row("down").locator("td").last().textContent(), /^(unknown|\d+)$/, "the API has -1 for an unknown lag");
   await shoot("killed-controller");
 });
 

@@ -83,7 +83,7 @@ test("an open transaction is listed with its partitions, and aborted", async () 
   await row(MARKUP).getByText("open").waitFor();
   await shoot("transactions");
   await click(MARKUP);
-  await see("Writes to ledger, partitions 0");
+  await see("Writes to ledger, partition 0");
   await shoot("transaction");
   await click("Abort transaction");
   await see("No transaction is open");
