@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.metadata.ScheduledControlLoop;
 import io.flotilla.broker.network.MessagePool;
@@ -28,7 +29,7 @@ import java.util.stream.IntStream;
  * @param control runs heartbeats, controller requests and replication streams
  * @param lookups runs requests that wait for a partition to be created
  * @param gatewayLoops run the streams of StreamService
- * @param readers reads segments, off the partition loops
+ * @param readers read the logs, off the loops
  * @param logFiles creates and deletes log files
  * @param messages holds produced and replicated batches until they are appended
  * @param requestInterceptor wraps the sender of follower requests, to observe them
@@ -44,7 +45,7 @@ public record BrokerPorts(
         ControlLoop metadataLoop,
         ControlLoop lookups,
         List<ControlLoop> gatewayLoops,
-        Executor readers,
+        LogReaders readers,
         Executor logFiles,
         Validators validators,
         MessagePool messages,
@@ -71,7 +72,8 @@ public record BrokerPorts(
                 IntStream.range(0, Runtime.getRuntime().availableProcessors())
                         .<ControlLoop>mapToObj(i -> new ScheduledControlLoop(threads.single("gateway-" + i)))
                         .toList(),
-                threads.fixed("log-reader", READERS),
+                new LogReaders(
+                        threads.fixed("log-reader", READERS), threads.pool("log-io"), clock, LogReaders.CACHE_BYTES),
                 threads.fixed("log-files", LOG_FILE_THREADS),
                 new Validators(threads.fixed("validator", VALIDATORS), threads.fixed("large-validator", 1)),
                 new MessagePool(

@@ -126,8 +126,8 @@ final class BrokerRole implements AutoCloseable {
                 base.config.controller()
                         ? reason -> LOG.warn("Set process.roles=controller and restart this node: {}", reason)
                         : faultHandler::removed);
-        this.network =
-                new ClientNetwork(config.network(), base.budget, base.ports.readers(), base.clock, base.security);
+        this.network = new ClientNetwork(
+                config.network(), base.budget, base.ports.readers().cached(), base.clock, base.security);
         for (PartitionLoop loop : broker.partitionLoops()) {
             loop.start(directories.workers(), threads.single("partition-timer"));
         }
@@ -219,7 +219,10 @@ final class BrokerRole implements AutoCloseable {
     }
 
     PeerTransport newReplicationTransport() {
-        return new PeerTransport(ReplicationServiceGrpc.getFetchReplicaMethod(), base.ports.readers(), base.clock);
+        return new PeerTransport(
+                ReplicationServiceGrpc.getFetchReplicaMethod(),
+                base.ports.readers().replication(),
+                base.clock);
     }
 
     List<ServerServiceDefinition> internalServices() {

@@ -184,7 +184,10 @@ final class BrokerServices {
 
     private static ServerServiceDefinition replication(BrokerContext base, ReplicaEngine engine, DataPath path) {
         var logDirs = new ReplicationService.LogDirAccess(
-                engine::directories, engine.moves()::move, base.image, base.ports.readers());
+                engine::directories,
+                engine.moves()::move,
+                base.image,
+                base.ports.readers().newQueue());
         return new ReplicationService(
                         path, engine.admission(), engine.streams(), logDirs, base.comparator, base.traffic::totals)
                 .definition();

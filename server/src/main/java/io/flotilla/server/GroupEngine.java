@@ -52,7 +52,7 @@ final class GroupEngine {
                         PartitionShardLog.factory(
                                 GroupCoordinatorService.OFFSETS_TOPIC,
                                 base.registry::find,
-                                base.ports.readers(),
+                                base.ports.readers().cached(),
                                 base.clock),
                         offsetsPartitions),
                 settings,

@@ -42,7 +42,8 @@ final class KvEngine {
                         base.config.nodeId(),
                         loop,
                         base.clock,
-                        PartitionShardLog.factory(TOPIC, base.registry::find, base.ports.readers(), base.clock),
+                        PartitionShardLog.factory(
+                                TOPIC, base.registry::find, base.ports.readers().cached(), base.clock),
                         locator),
                 base.config.kv().store(),
                 base.security.authorizer());

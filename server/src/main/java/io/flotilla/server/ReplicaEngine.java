@@ -102,6 +102,7 @@ final class ReplicaEngine {
                 base.image,
                 base.traffic.ofPartitions(
                         base.ports.eventInterceptor().apply(new OfflineReplicas(base.incarnation::onLogsLost))),
+                base.ports.readers(),
                 base.ports.logFiles(),
                 base.ports.validators(),
                 transactions);

@@ -75,7 +75,8 @@ final class TransactionEngine {
                         base.config.nodeId(),
                         loop,
                         base.clock,
-                        PartitionShardLog.factory(topic, base.registry::find, base.ports.readers(), base.clock),
+                        PartitionShardLog.factory(
+                                topic, base.registry::find, base.ports.readers().cached(), base.clock),
                         locator),
                 new TransactionCoordinatorService.Dependencies(
                         new MarkerSender(peers, base.image, groups, timers), base.producerIds::next, timers),
@@ -126,7 +127,11 @@ final class TransactionEngine {
     /** The service that other brokers call. */
     ServerServiceDefinition internal(GroupCoordinatorService groups, ReplicaAdmission admission) {
         var descriptions = new TransactionDescriptions(
-                coordinator, base.security.authorizer(), base.image, base.clock, base.ports.readers());
+                coordinator,
+                base.security.authorizer(),
+                base.image,
+                base.clock,
+                base.ports.readers().cached());
         var handler = new PeerTransactionHandler(coordinator, groups, descriptions, base.registry::find);
         return TransactionServices.forPeers(handler, admission::checkCluster, base.clock);
     }

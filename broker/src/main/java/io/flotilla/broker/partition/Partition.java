@@ -10,6 +10,7 @@ import io.flotilla.broker.log.directory.PausedLog;
 import io.flotilla.broker.log.producer.ActiveProducer;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.partition.context.CommittedLogPublisher;
 import io.flotilla.broker.partition.context.PartitionConfig;
 import io.flotilla.broker.partition.context.PartitionContext;
@@ -99,8 +100,13 @@ public final class Partition implements FollowerPartition {
 
     public Partition(PartitionConfig config, PartitionTopicConfig bounds) {
         this.loop = config.loop();
-        this.context =
-                new PartitionContext(config, bounds, new LoopCallbacks(), this::execute, this::startCorruptionCheck);
+        this.context = new PartitionContext(
+                config,
+                bounds,
+                new LoopCallbacks(),
+                this::execute,
+                task -> execute(() -> guard(task)),
+                this::startCorruptionCheck);
         this.syncs = new FlushScheduler(context, this::onSynced);
         this.segmentDeletion = new AsyncSegmentDeletion(context, this::onSegmentsRenamed);
         this.corruptionChecker = new CorruptionChecker(context);
@@ -319,7 +325,12 @@ public final class Partition implements FollowerPartition {
 
     /** Reads committed batches, waiting for them until the fetch's deadline. */
     public Cancellation fetch(FetchParams params, ResultCallback<FetchResult> callback) {
-        DelayedFetch fetch = new DelayedFetch(params, callback);
+        return fetch(params, ReadClass.CONSUMER, callback);
+    }
+
+    /** A fetch of the broker's own, which must not queue behind those of consumers. */
+    public Cancellation fetch(FetchParams params, ReadClass readClass, ResultCallback<FetchResult> callback) {
+        DelayedFetch fetch = new DelayedFetch(params, readClass, callback);
         submit(callback, () -> guard(() -> role.fetch(fetch)));
         return () -> {
             fetch.cancel();

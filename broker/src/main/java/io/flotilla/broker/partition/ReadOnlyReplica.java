@@ -7,6 +7,7 @@ import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogView;
+import io.flotilla.broker.partition.context.DiskRead;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.broker.partition.context.ReplicaRole;
@@ -37,6 +38,7 @@ final class ReadOnlyReplica implements ReplicaRole {
     private final int leaderEpoch;
     private final long highWatermark;
     private final LogCorruption corruption;
+    private boolean ended;
 
     /** @param highWatermark the last one known to this replica */
     ReadOnlyReplica(PartitionContext context, int leaderEpoch, long highWatermark, LogCorruption corruption) {
@@ -71,15 +73,29 @@ final class ReadOnlyReplica implements ReplicaRole {
         } else if (params.offset() >= readableEnd()) {
             fetch.callback().onFailure(unavailableError());
         } else {
-            read(params, fetch.callback());
+            read(fetch);
         }
     }
 
-    private void read(FetchParams params, ResultCallback<FetchResult> callback) {
+    @Override
+    public void end() {
+        ended = true;
+    }
+
+    private void read(DelayedFetch fetch) {
+        FetchParams params = fetch.params();
         CommittedLog log = CommittedLog.of(context.log(), readableEnd(), leaderEpoch);
+        DiskRead.start(context, params.offset(), fetch.readClass(), () -> log.slice(params), read -> {
+            if (!fetch.cancelled()) {
+                onRead(params, log, read, fetch.callback());
+            }
+        });
+    }
+
+    private void onRead(FetchParams params, CommittedLog log, DiskRead read, ResultCallback<FetchResult> callback) {
         LogSlice slice;
         try {
-            slice = log.slice(params);
+            slice = ended ? null : read.take();
         } catch (CorruptLogException more) { // below the known corruption
             callback.onFailure(context.errors().lastReplicaCorrupt(more.corruption(), more.offset()));
             return;
@@ -87,10 +103,11 @@ final class ReadOnlyReplica implements ReplicaRole {
             callback.onFailure(context.errors().storage(Outcome.NOT_APPLIED, failure));
             throw failure;
         }
-        if (slice == null) {
+        if (params.offset() < log.view().logStart()) {
             callback.onFailure(
                     context.errors().outOfRange(params.offset(), context.log().logStart(), readableEnd()));
-        } else if (slice.isEmpty()) { // the batch extends past the readable end, or its transaction is open
+        } else if (slice == null || slice.isEmpty()) {
+            // The log has changed, the batch extends past the readable end, or its transaction is open.
             callback.onFailure(unavailableError());
         } else if (slice.length() > params.maxBatchBytes()) {
             slice.close();

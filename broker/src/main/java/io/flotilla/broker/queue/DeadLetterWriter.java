@@ -5,6 +5,7 @@ import io.flotilla.broker.share.SharePartition;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.v1.ConsumedRecord;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -62,7 +63,7 @@ final class DeadLetterWriter {
         Map<Long, DeadLetter> byOffset = new TreeMap<>();
         letters.forEach(letter -> byOffset.put(letter.offset(), letter));
         return ShareLogReader.async(
-                        context.ports.readers(),
+                        reader.executor(context.ports.readers(), Collections.min(byOffset.keySet())),
                         () -> reader.read(
                                 List.copyOf(byOffset.keySet()),
                                 context.topic,

@@ -4,11 +4,14 @@ import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.DecompressionLimit;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
 import io.flotilla.broker.log.segment.LogView;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.log.segment.TimestampedOffset;
 import io.flotilla.broker.partition.request.CommittedLog;
+import io.flotilla.broker.share.Acquisition;
 import io.flotilla.broker.share.ScannedRecord;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
@@ -38,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a partition's committed records for a share group, without markers and, under read_committed, without aborted
- * records. Its methods block, so call them through {@link #async}.
+ * records. Its methods block, so call them through {@link #async}, on the {@link #executor} of their first offset.
  */
 public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
@@ -91,6 +94,34 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         } catch (RejectedExecutionException e) {
             return CompletableFuture.failedFuture(unreadable("the broker is shutting down"));
         }
+    }
+
+    /** Where to run a read from this offset on. */
+    public Executor executor(LogReaders readers, long offset) {
+        return readers.executor(log.view(), offset, ReadClass.CONSUMER);
+    }
+
+    /**
+     * Loads locked records into the page cache, so that their reader holds no memory while it waits for the disk.
+     * Completes with the executor on which to read them, which reports any failure.
+     */
+    public CompletableFuture<Executor> load(LogReaders readers, List<Acquisition.Delivery> records) {
+        long first = records.get(0).offset();
+        long last = records.get(records.size() - 1).offset();
+        if (readers.isCached(log.view(), first)) {
+            return CompletableFuture.completedFuture(executor(readers, first));
+        }
+        long bytes = records.stream()
+                .mapToLong(record -> record.sizeBytes() + RECORD_OVERHEAD_BYTES)
+                .sum();
+        int bytesMax = (int) Math.min(2 * SLICE_BYTES_MAX, bytes + SCAN_BYTES);
+        return readers.read(log.view(), first, ReadClass.CONSUMER, () -> slice(first, bytesMax, readableEnd()))
+                .handle((slice, failure) -> {
+                    try (slice) {
+                        // Redelivered records can be far apart.
+                        return slice != null && slice.nextOffset() > last ? readers.cached() : executor(readers, first);
+                    }
+                });
     }
 
     private static FlotillaException unreadable(@Nullable String cause) {

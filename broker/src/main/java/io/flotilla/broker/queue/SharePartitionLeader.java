@@ -345,7 +345,8 @@ final class SharePartitionLeader {
             ShareGroupConfig current = config;
             context.then(
                     ShareLogReader.async(
-                            context.ports.readers(), () -> reader.scan(from, limit, current, now.wallMs())),
+                            reader.executor(context.ports.readers(), from),
+                            () -> reader.scan(from, limit, current, now.wallMs())),
                     scan -> {
                         scanning = false;
                         state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now());

@@ -1,6 +1,7 @@
 package io.flotilla.broker.queue;
 
 import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.CommittedLog;
@@ -112,7 +113,9 @@ public final class SharePartitionManager {
         return log == null
                 ? CompletableFuture.failedFuture(
                         ShareErrors.unloaded("it does not lead " + id).exception())
-                : ShareLogReader.async(ports.readers(), () -> read.apply(new ShareLogReader(log, true), config));
+                : ShareLogReader.async(
+                        ports.readers().executor(log.view(), 0, ReadClass.CONSUMER),
+                        () -> read.apply(new ShareLogReader(log, true), config));
     }
 
     /** Discards a group's state, after its coordinator has reset or deleted it. Otherwise the next write finds out. */

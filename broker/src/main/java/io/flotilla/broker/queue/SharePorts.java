@@ -1,5 +1,6 @@
 package io.flotilla.broker.queue;
 
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
@@ -8,7 +9,6 @@ import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -24,7 +24,7 @@ public record SharePorts(
         Clock clock,
         Supplier<MetadataImage> image,
         Function<PartitionId, Optional<Partition>> partitions,
-        Executor readers,
+        LogReaders readers,
         Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> coordinator,
         DeadLetterSink deadLetters,
         ShareQuota quota) {}

@@ -1,6 +1,7 @@
 package io.flotilla.broker.queue;
 
 import io.flotilla.broker.isr.EpochEnd;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.partition.request.EpochEndParams;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.share.AcquireParams;
@@ -35,7 +36,9 @@ final class ShareStateLoader {
         String offsetReset = config.offsetReset().isEmpty() ? "latest" : config.offsetReset();
         long nowMs = context.ports.clock().wallMs();
         return ShareLogReader.async(
-                        context.ports.readers(),
+                        offsetReset.equals("earliest") || offsetReset.equals("latest")
+                                ? context.ports.readers().cached()
+                                : context.ports.readers().executor(reader.log().view(), 0, ReadClass.LOOKUP),
                         () -> first == null
                                 ? request
                                 : request.setInitialOffset(reader.initialOffset(offsetReset, nowMs)))

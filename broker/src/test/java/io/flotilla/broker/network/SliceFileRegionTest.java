@@ -10,6 +10,8 @@ import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.disk.FileDisk;
 import io.flotilla.broker.log.disk.OpenFileCache;
 import io.flotilla.broker.log.disk.SyncWatch;
+import io.flotilla.broker.log.segment.LogReaders;
+import io.flotilla.model.time.SystemClock;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -56,17 +58,20 @@ class SliceFileRegionTest {
 
     /** Reopening may fsync the file that it evicts, which must not happen on an event loop. */
     @Test
-    void aVerifiedRangeOfAnEvictedFileIsNotCached() {
-        try (var slice = log.view().read(0, 1, 1)) {
-            slice.markVerified(slice.length(), 0);
+    void theTailOfAnEvictedFileIsNotCached() {
+        var readers = new LogReaders(Runnable::run, new SystemClock());
+        log.flushForShutdown(); // the cache evicts dirty files last
+        long last = SEGMENTS - 1;
+        try (var slice = log.view().read(last, 1, SEGMENTS)) {
+            readers.onAppended(log.view(), last, slice.length());
         }
-        assertThat(log.view().isCached(0, 1, 0)).isTrue();
+        assertThat(readers.isCached(log.view(), last)).isTrue();
 
         for (int i = 0; i < 3 * SEGMENTS; i++) {
-            copy(1 + i % (SEGMENTS - 1));
+            copy(i % (SEGMENTS - 1));
         }
 
-        assertThat(log.view().isCached(0, 1, 0)).isFalse();
+        assertThat(readers.isCached(log.view(), last)).isFalse();
     }
 
     @Test

@@ -121,11 +121,9 @@ class CommittedLogTest {
     void aLogCountsAsCachedOnlyWhileItsAppendsAreRecent() {
         var leader = alone();
         leader.produce(Acks.ALL, 1, 2);
-        assertThat(committed(leader).view().isCached(0, 1 << 20, leader.clock.nanos()))
-                .isTrue();
+        assertThat(leader.readers.isCached(committed(leader).view(), 0)).isTrue();
         leader.after(61_000);
-        assertThat(committed(leader).view().isCached(0, 1 << 20, leader.clock.nanos()))
-                .isFalse();
+        assertThat(leader.readers.isCached(committed(leader).view(), 0)).isFalse();
     }
 
     private static PartitionFixture alone() {

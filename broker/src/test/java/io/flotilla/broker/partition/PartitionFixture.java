@@ -11,6 +11,7 @@ import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.RestartableLog;
 import io.flotilla.broker.log.directory.DirectorySpace;
 import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.partition.context.PartitionConfig;
 import io.flotilla.broker.partition.context.PartitionListener;
 import io.flotilla.broker.partition.context.PartitionServices;
@@ -76,6 +77,8 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
 
     final ArrayDeque<Runnable> largeValidations = new ArrayDeque<>();
 
+    final ArrayDeque<Runnable> diskReads = new ArrayDeque<>();
+    final LogReaders readers = new LogReaders(diskReads::add, clock);
     final PartitionLoop loop;
     final Partition partition;
     final Flusher flusher;
@@ -84,6 +87,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     private final ArrayDeque<Runnable> logFiles = new ArrayDeque<>();
     private boolean syncsHeld;
     private boolean filesHeld;
+    private boolean readsHeld;
     private long controllerHeardAtNanos;
     private CommittedPartition committed = new CommittedPartition(EPOCH, 0, List.of(), List.of(), 1);
 
@@ -109,6 +113,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 new ReplicaSessionIds(),
                 (broker, listener) -> "host" + broker + ":9092",
                 this,
+                readers,
                 logFiles::add,
                 new Validators(validations::add, largeValidations::add),
                 transactions);
@@ -389,6 +394,12 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         return settle();
     }
 
+    /** Blocks or unblocks the reads of records that are not cached. */
+    PartitionFixture holdingReads(boolean held) {
+        readsHeld = held;
+        return settle();
+    }
+
     PartitionFixture after(long ms) {
         for (long left = ms; left > 0; left -= 50) {
             clock.passMs(Math.min(50, left));
@@ -406,6 +417,10 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
         boolean busy = true;
         while (busy) {
             busy = loop.runOne() > 0;
+            while (!readsHeld && !diskReads.isEmpty()) {
+                diskReads.remove().run();
+                busy = true;
+            }
             while (!syncsHeld && !syncs.isEmpty()) {
                 syncs.remove().run();
                 busy = true;

@@ -66,7 +66,7 @@ class PollTest implements FetchApi.PollCallback {
     private void poll(boolean onLoop) {
         var partitions = new MetadataPartitionResolver(
                 1, () -> image, id -> Optional.of(leader.partition), (id, listener) -> "");
-        var path = new DataPath(partitions, null, leader.clock, Runnable::run, StreamLimits.defaults(), "CLIENT");
+        var path = new DataPath(partitions, null, leader.clock, leader.readers, StreamLimits.defaults(), "CLIENT");
         var topic = new TopicReference("orders", Optional.empty());
         var caller = new CallContext(CallContext.ANONYMOUS, "", "", "CLIENT", Long.MAX_VALUE, "");
         var params = new PollParams(topic, 0, Partition.ANY_EPOCH, 0, 1 << 20, onLoop, false, "");

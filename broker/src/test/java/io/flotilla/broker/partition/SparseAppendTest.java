@@ -176,7 +176,7 @@ class SparseAppendTest {
                         Partition.ANY_EPOCH,
                         Acks.ALL,
                         TestBatches.together(batches),
-                        new AppendRequest.Sparse(previous, Runnable::run),
+                        new AppendRequest.Sparse(previous),
                         null,
                         null),
                 callback);

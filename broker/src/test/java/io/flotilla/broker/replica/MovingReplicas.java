@@ -14,6 +14,7 @@ import io.flotilla.broker.log.WatchedDisk;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.metadata.MetadataStage;
 import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.partition.DirectLink;
@@ -132,6 +133,7 @@ final class MovingReplicas {
                     new ReplicaSessionIds(),
                     (broker, listener) -> "client" + broker + ":9092",
                     new NoEvents(),
+                    new LogReaders(Runnable::run, loop),
                     tasks::add,
                     new Validators(Runnable::run),
                     new RecordingTransactionClient());

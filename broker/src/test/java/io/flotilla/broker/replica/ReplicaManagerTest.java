@@ -21,6 +21,7 @@ import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.directory.LogMove;
 import io.flotilla.broker.log.directory.PausedLog;
 import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataStage;
 import io.flotilla.broker.metadata.SimulatedLoop;
@@ -155,6 +156,7 @@ class ReplicaManagerTest {
                     sessions,
                     (broker, listener) -> "client" + broker + ":9092",
                     new NoEvents(),
+                    new LogReaders(Runnable::run, loop),
                     diskTasks::add,
                     new Validators(Runnable::run),
                     new RecordingTransactionClient());

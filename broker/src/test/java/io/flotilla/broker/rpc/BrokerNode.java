@@ -13,6 +13,7 @@ import io.flotilla.broker.log.FileLog;
 import io.flotilla.broker.log.Flusher;
 import io.flotilla.broker.log.directory.DirectorySpace;
 import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.metadata.ScheduledControlLoop;
 import io.flotilla.broker.network.MessagePool;
@@ -88,6 +89,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
 
     private final Clock clock = new SystemClock();
     private final ExecutorService readers = Executors.newFixedThreadPool(2);
+    private final LogReaders logReaders = new LogReaders(readers, clock);
     private final ExecutorService workerThreads = Executors.newCachedThreadPool();
     private final Workers workers = new Workers(workerThreads);
     private final Executor flushing = workers.newSerialExecutor();
@@ -124,6 +126,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 new ReplicaSessionIds(),
                 (broker, listener) -> "client" + broker + ":9092",
                 this,
+                logReaders,
                 flushing,
                 new Validators(Runnable::run),
                 new RecordingTransactionClient());
@@ -147,7 +150,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                         id, cluster::image, this::local, (broker, listener) -> "client" + broker + ":9092"),
                 new PartitionLookup.Ports(controlLoop, () -> CompletableFuture.completedFuture(0L)),
                 clock,
-                readers,
+                logReaders,
                 settings,
                 "CLIENT");
         this.server = ListenerOptions.configure(

@@ -2,6 +2,10 @@ package io.flotilla.kafka.api;
 
 import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.api.data.FetchApi;
+import io.flotilla.broker.log.segment.LogReaders;
+import io.flotilla.broker.log.segment.LogSlice;
+import io.flotilla.broker.log.segment.LogView;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.broker.partition.request.FetchResult;
@@ -46,6 +50,9 @@ final class PendingFetch {
     /** How long past its max_wait_ms a fetch skips batches without records. Well below clients' request timeouts. */
     private static final long SKIP_MS_MAX = 5_000;
 
+    /** How long past its max_wait_ms a fetch that has records waits for the disk to add further partitions. */
+    private static final long DISK_WAIT_MS_MAX = 5_000;
+
     private final KafkaContext context;
     private final FetchApi api;
     private final FetchRotation rotation;
@@ -66,7 +73,9 @@ final class PendingFetch {
     /** Completed to end the current wait. */
     private volatile CompletableFuture<@Nullable Void> wakeUp = new CompletableFuture<>();
 
-    /** Whether the current step runs on a reader, where it may block. */
+    private volatile Future<?> diskRead = CompletableFuture.completedFuture(null);
+
+    /** Whether the current step runs on a reader, where it may take long. */
     private boolean onReader;
 
     /** Reading a {@link CommittedLog} directly has failed, so the next poll goes through the partition loops. */
@@ -117,7 +126,10 @@ final class PendingFetch {
                     new FetchResponseData().setErrorCode(opened.error().code()));
         }
         var fetch = new PendingFetch(context, api, rotation, reader, loop, request, caller, session);
-        var unused = fetch.result.whenComplete((done, failure) -> fetch.wakeUp.complete(null));
+        var unused = fetch.result.whenComplete((done, failure) -> {
+            fetch.wakeUp.complete(null);
+            fetch.diskRead.cancel(false);
+        });
         fetch.run(fetch::poll);
         return fetch.result;
     }
@@ -343,7 +355,7 @@ final class PendingFetch {
         if (onReader) {
             step.run();
         } else {
-            continueOn(context.data().readers(), step);
+            continueOn(context.data().readers().cached(), step);
         }
     }
 
@@ -387,12 +399,16 @@ final class PendingFetch {
         partitions.forEach(FetchedPartition::release);
     }
 
+    private record Loaded(LogView view, LogSlice slice) {}
+
     /** The polls of one pass over the partitions. The thread that finishes last continues the request. */
     private final class Round {
         private final List<Poll> polls = new ArrayList<>();
         private final AtomicInteger unfinished = new AtomicInteger(1);
         private final int bytesMax;
         private final int partitionBytesMax;
+        private long bytesLeft;
+        private @Nullable Loaded firstLoaded;
 
         Round(int bytesMax, int partitionBytesMax) {
             this.bytesMax = bytesMax;
@@ -419,31 +435,72 @@ final class PendingFetch {
         }
 
         private void onFinished() {
-            long nowNanos = context.nowNanos();
-            if (polls.stream().anyMatch(poll -> poll.mayBlock(nowNanos))) {
-                continueOnReader(this::read);
-            } else {
-                read();
-            }
-        }
-
-        /** Opens slices in the order in which they will fill the response, until it has enough bytes. */
-        private void read() {
-            long bytesLeft = Math.max(0, Math.min(body.maxBytes(), FetchReader.RESPONSE_BYTES_MAX)) + (long) bytesMax;
+            bytesLeft = Math.max(0, Math.min(body.maxBytes(), FetchReader.RESPONSE_BYTES_MAX)) + (long) bytesMax;
             if (partitionBytesMax < bytesMax) {
                 bytesLeft = bytesMax;
                 polls.sort(Comparator.comparing(poll -> poll.partition, rotation.order()));
             }
-            for (Poll poll : polls) {
-                if (!poll.read(bytesLeft > 0)) {
-                    release();
-                    readFailed = true;
-                    poll();
+            openSlices(0);
+        }
+
+        /** Opens slices in the order in which they will fill the response, until it has enough bytes. */
+        private void openSlices(int from) {
+            for (int i = from; i < polls.size(); i++) {
+                Poll poll = polls.get(i);
+                CommittedLog log = poll.log;
+                FetchParams params = poll.params;
+                if (log == null || params == null) {
+                    bytesLeft -= poll.partition.availableBytes();
+                } else if (bytesLeft <= 0 || result.isDone()) {
+                    poll.partition.onResult(log.skip(params));
+                } else if (!log.isCached(params, context.data().readers())) {
+                    readFromDisk(i, log, params);
                     return;
+                } else {
+                    FetchResult fetched = log.read(params);
+                    if (fetched == null) {
+                        onReadFailed();
+                        return;
+                    }
+                    poll.partition.onResult(fetched);
+                    bytesLeft -= poll.partition.availableBytes();
                 }
-                bytesLeft -= poll.partition.availableBytes();
             }
-            onPolled(bytesMax, partitionBytesMax);
+            onOpened();
+        }
+
+        private void readFromDisk(int index, CommittedLog log, FetchParams params) {
+            LogReaders readers = context.data().readers();
+            CompletableFuture<@Nullable LogSlice> read =
+                    readers.read(log.view(), params.offset(), ReadClass.CONSUMER, () -> log.slice(params));
+            diskRead = read;
+            var unused = read.whenComplete((slice, failure) -> {
+                if (slice != null) {
+                    polls.get(index).partition.onResult(log.result(slice));
+                    firstLoaded = firstLoaded == null ? new Loaded(log.view(), slice) : firstLoaded;
+                    bytesLeft = remainingWaitMs() < -DISK_WAIT_MS_MAX ? 0 : bytesLeft - slice.length();
+                }
+                continueOn(readers.cached(), slice == null ? this::onReadFailed : () -> openSlices(index + 1));
+            });
+        }
+
+        /** While the last slices of a large response waited for the disk, the first may have been evicted again. */
+        private void onOpened() {
+            LogReaders readers = context.data().readers();
+            Loaded first = firstLoaded;
+            if (first == null || readers.isCached(first.slice)) {
+                onPolled(bytesMax, partitionBytesMax);
+            } else {
+                continueOn(
+                        readers.executor(first.view, first.slice.baseOffset(), ReadClass.CONSUMER),
+                        () -> onPolled(bytesMax, partitionBytesMax));
+            }
+        }
+
+        private void onReadFailed() {
+            release();
+            readFailed = true;
+            poll();
         }
     }
 
@@ -476,22 +533,6 @@ final class PendingFetch {
         public void onFailure(FlotillaError error) {
             partition.onFailure(error);
             round.onPollFinished();
-        }
-
-        boolean mayBlock(long nowNanos) {
-            return log != null && params != null && !log.view().isCached(params.offset(), params.maxBytes(), nowNanos);
-        }
-
-        /** Reads the offsets, and a slice if requested, unless the poll has a result. Returns false on failure. */
-        boolean read(boolean withRecords) {
-            if (log == null || params == null) {
-                return true;
-            }
-            FetchResult fetched = withRecords ? log.read(params) : log.skip(params);
-            if (fetched != null) {
-                partition.onResult(fetched);
-            }
-            return fetched != null;
         }
     }
 }

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -156,13 +157,17 @@ final class PendingShareFetch {
     }
 
     private void read() {
-        List<AcquireResult.Locked> partitions = List.copyOf(locked);
         var reader = new AcquiredBatchReader(context.settings().recompress(), bytesMax, context.nowNanos());
-        then(
-                ShareLogReader.async(
-                        context.data().readers(),
-                        () -> partitions.stream().map(reader::read).toList()),
-                this::respond);
+        List<AcquiredBatchReader.Batches> batches = new ArrayList<>();
+        CompletableFuture<?> read = CompletableFuture.completedFuture(null);
+        for (AcquireResult.Locked partition : locked) {
+            CompletableFuture<Executor> loaded = partition
+                    .reader()
+                    .load(context.data().readers(), partition.acquisition().records());
+            read = read.thenCompose(previous -> loaded)
+                    .thenCompose(executor -> ShareLogReader.async(executor, () -> batches.add(reader.read(partition))));
+        }
+        then(read.thenApply(all -> batches), this::respond);
     }
 
     /** @param read one for each locked partition */

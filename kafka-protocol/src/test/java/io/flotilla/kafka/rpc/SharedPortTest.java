@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.StreamLimits;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.MemoryBudget;
@@ -64,7 +65,8 @@ class SharedPortTest {
     private void start(long idleMs) throws IOException {
         var clock = new SystemClock();
         var budget = new MemoryBudget(64 << 20, 10_000, clock);
-        var data = new DataPath(null, null, clock, Runnable::run, StreamLimits.defaults(), "CLIENT");
+        var data = new DataPath(
+                null, null, clock, new LogReaders(Runnable::run, clock), StreamLimits.defaults(), "CLIENT");
         var context = new KafkaContext(
                 new KafkaContext.Settings(1, false, false, Map.of()),
                 data,

@@ -21,6 +21,14 @@ public interface DiskFile extends AutoCloseable {
      */
     int read(long position, ByteBuffer target);
 
+    /** Waits until these bytes, as far as the file has them, are in the page cache. */
+    default void prefetch(long position, int length) {
+        var chunk = ByteBuffer.allocate(Math.min(length, 64 << 10));
+        for (long done = 0; done < length; done += chunk.capacity()) {
+            read(position + done, chunk.clear().limit((int) Math.min(chunk.capacity(), length - done)));
+        }
+    }
+
     /** Appends all buffers in order. After a failure, any part of them may have been written. */
     void append(ByteBuffer... buffers);
 

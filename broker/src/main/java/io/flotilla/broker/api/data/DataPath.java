@@ -1,6 +1,7 @@
 package io.flotilla.broker.api.data;
 
 import io.flotilla.broker.api.TopicReference;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.security.Authorizer;
@@ -10,12 +11,11 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.time.Clock;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 
 /**
  * Dependencies of produce, fetch and offset requests; one per listener.
  *
- * @param readers runs segment reads, off the partition loops; not owned
+ * @param readers read the logs, off the loops
  * @param listener name of the listener
  * @param events records request metrics
  */
@@ -23,7 +23,7 @@ public record DataPath(
         PartitionResolver partitions,
         PartitionLookup.Ports lookups,
         Clock clock,
-        Executor readers,
+        LogReaders readers,
         StreamLimits settings,
         String listener,
         RequestEvents events,
@@ -34,7 +34,7 @@ public record DataPath(
             PartitionResolver partitions,
             PartitionLookup.Ports lookups,
             Clock clock,
-            Executor readers,
+            LogReaders readers,
             StreamLimits settings,
             String listener) {
         this(

@@ -48,7 +48,7 @@ public final class FetchApi {
 
     /** Receives one call for each poll, and must close the records. */
     public interface PollCallback extends ResultCallback<FetchResult> {
-        /** Records are available. Read them with {@link CommittedLog#read}, on a thread that may block. */
+        /** Records are available. {@link CommittedLog#isCached} says how to read them. */
         void onReadable(CommittedLog log, FetchParams params);
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.broker.api.data;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.broker.partition.request.FetchResult;
@@ -106,7 +107,7 @@ public final class LagMeter {
         private void fetchBatch(long from, long end, boolean mayBeGone) {
             FetchParams first = new FetchParams(
                     Partition.ANY_EPOCH, from, 1, 1, path.clock().nanos(), Integer.MAX_VALUE);
-            partition.fetch(first, ResultCallback.of(response -> read(response, end), error -> {
+            partition.fetch(first, ReadClass.LOOKUP, ResultCallback.of(response -> read(response, end), error -> {
                 if (mayBeGone && error.code() == ErrorCode.OFFSET_OUT_OF_RANGE) {
                     find(OffsetSpec.EARLIEST, start -> {
                         logStart = start > offset ? start : 0;
@@ -120,7 +121,7 @@ public final class LagMeter {
 
         private void read(FetchResult response, long end) {
             try {
-                path.readers().execute(() -> readHeader(response, end));
+                path.readers().cached().execute(() -> readHeader(response, end));
             } catch (RejectedExecutionException e) {
                 response.records().close();
                 fail(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "the broker is shutting down"));

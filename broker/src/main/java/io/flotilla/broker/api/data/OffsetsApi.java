@@ -6,6 +6,8 @@ import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.isr.EpochEnd;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogTruncatedException;
+import io.flotilla.broker.log.segment.LogView;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.EpochEndParams;
 import io.flotilla.broker.partition.request.EpochEndResult;
@@ -95,8 +97,7 @@ public final class OffsetsApi {
     private void find(
             PartitionLookup lookup, ListOffsetsQuery query, CallContext caller, Consumer<ListOffsetsResult> result) {
         long deadlineNanos = caller.deadlineNanos();
-        ResultCallback<OffsetSearch> reply =
-                ResultCallback.of(search -> search(search, result), error -> result.accept(notFound(error)));
+        Consumer<FlotillaError> onFailure = error -> result.accept(notFound(error));
         try {
             OffsetSearchParams params = new OffsetSearchParams(
                     query.hasLeaderEpoch() ? query.getLeaderEpoch() : Partition.ANY_EPOCH,
@@ -113,14 +114,21 @@ public final class OffsetsApi {
                             caller,
                             DESCRIBE,
                             topic,
-                            ResultCallback.of(partition -> partition.findOffset(params, reply), reply::onFailure)));
+                            ResultCallback.of(
+                                    partition -> partition.findOffset(
+                                            params,
+                                            ResultCallback.of(
+                                                    search -> search(
+                                                            partition.log().view(), search, result),
+                                                    onFailure)),
+                                    onFailure)));
         } catch (FlotillaException e) {
-            reply.onFailure(e.error());
+            onFailure.accept(e.error());
         }
     }
 
-    /** A timestamp search may read the disk, so it runs on the reader pool. */
-    private void search(OffsetSearch search, Consumer<ListOffsetsResult> result) {
+    /** A timestamp search may read any part of the log. */
+    private void search(LogView view, OffsetSearch search, Consumer<ListOffsetsResult> result) {
         if (search instanceof KnownOffset known) {
             result.accept(result(known.result()));
             return;
@@ -137,7 +145,7 @@ public final class OffsetsApi {
             result.accept(result(found));
         };
         try {
-            path.readers().execute(look);
+            path.readers().executor(view, view.logStart(), ReadClass.LOOKUP).execute(look);
         } catch (RejectedExecutionException e) {
             result.accept(
                     notFound(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "the broker is shutting down")));

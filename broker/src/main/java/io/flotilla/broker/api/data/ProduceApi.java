@@ -26,7 +26,6 @@ import io.flotilla.proto.v1.SparseSequences;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,13 +40,11 @@ public final class ProduceApi {
     private final DataPath path;
     private final PartitionResolver partitions;
     private final PartitionLookup lookup;
-    private final Executor readers;
 
     public ProduceApi(DataPath path) {
         this.path = path;
         this.partitions = path.partitions();
         this.lookup = path.newLookup();
-        this.readers = path.readers();
     }
 
     /**
@@ -187,7 +184,7 @@ public final class ProduceApi {
                     "batches of one producer in ascending order");
             last = batch;
         }
-        return new AppendRequest.Sparse(options.hasPrevious() ? options.getPrevious() : SparseSequence.NONE, readers);
+        return new AppendRequest.Sparse(options.hasPrevious() ? options.getPrevious() : SparseSequence.NONE);
     }
 
     private static void requireForSparse(boolean holds, String requirement) {

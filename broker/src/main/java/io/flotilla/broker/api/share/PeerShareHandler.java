@@ -3,6 +3,7 @@ package io.flotilla.broker.api.share;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.queue.SharePartitionManager;
 import io.flotilla.broker.share.LockAck;
@@ -20,14 +21,13 @@ import io.flotilla.proto.v1.AcknowledgeResponse;
 import io.flotilla.proto.v1.AcknowledgeResult;
 import io.flotilla.proto.v1.AcknowledgeType;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 
 /** Handles the share requests of brokers, as a coordinator or as a partition leader. Thread-safe; never blocks. */
 public record PeerShareHandler(
         GroupCoordinatorService coordinator,
         SharePartitionManager partitions,
-        Executor readers,
+        LogReaders readers,
         MemoryPool readMemory) {
 
     /** Fails with a FlotillaException. Completing the result cancels a request for records, and undoes its locks. */

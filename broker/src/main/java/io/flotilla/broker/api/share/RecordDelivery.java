@@ -1,6 +1,7 @@
 package io.flotilla.broker.api.share;
 
 import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.queue.AcquireResult;
 import io.flotilla.broker.queue.ShareLogReader;
@@ -37,7 +38,7 @@ final class RecordDelivery {
     private static final int RECORD_OVERHEAD_BYTES = 512;
 
     private final SharePartitionManager partitions;
-    private final Executor readers;
+    private final LogReaders readers;
     private final MemoryPool memory;
     private final String group;
     private final AcquireRecords request;
@@ -72,8 +73,11 @@ final class RecordDelivery {
                 request.hasWokenBy() ? ShareGroups.partitionId(request.getWokenBy()) : null);
         var unused = response.whenComplete((done, failure) -> acquired.cancel(false));
         var unusedRead = acquired.thenAccept(result -> {
-            if (result.locked() != null) {
-                reserveAndRead(result.locked());
+            AcquireResult.Locked locked = result.locked();
+            if (locked != null) {
+                var unusedLoad = locked.reader()
+                        .load(readers, locked.acquisition().records())
+                        .thenAccept(executor -> reserveAndRead(locked, executor));
             } else {
                 AcquiredRecords.Builder none = AcquiredRecords.newBuilder();
                 if (result.wokenBy() != null) {
@@ -95,14 +99,14 @@ final class RecordDelivery {
     }
 
     /** Waits for the memory of the records and of their serialized copy, and holds it until the response is sent. */
-    private void reserveAndRead(AcquireResult.Locked locked) {
+    private void reserveAndRead(AcquireResult.Locked locked, Executor executor) {
         long bytes = locked.acquisition().records().stream()
                 .mapToLong(record -> 2L * record.sizeBytes() + RECORD_OVERHEAD_BYTES)
                 .sum();
         var done = new CompletableFuture<Boolean>();
         MemoryPool.Lease lease = memory.acquire(bytes, () -> {
             try {
-                readers.execute(() -> {
+                executor.execute(() -> {
                     try {
                         read(locked);
                     } finally {

@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.runtime;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.AppendCallback;
@@ -56,7 +57,7 @@ public final class PartitionShardLog implements ShardLog {
 
     /**
      * @param partitions finds a local replica; empty while its log is being created
-     * @param readers runs file reads
+     * @param readers copies fetched batches from the page cache
      */
     public static Factory factory(
             InternalTopic topic, Function<PartitionId, Optional<Partition>> partitions, Executor readers, Clock clock) {
@@ -100,7 +101,7 @@ public final class PartitionShardLog implements ShardLog {
         partition
                 .get()
                 .ifPresentOrElse(
-                        found -> found.fetch(params, new ReadCallback(callback)),
+                        found -> found.fetch(params, ReadClass.COORDINATOR, new ReadCallback(callback)),
                         () -> callback.onFailure(notCreated()));
     }
 

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -25,6 +26,8 @@ import org.slf4j.LoggerFactory;
  */
 final class ChannelFile implements DiskFile {
     private static final Logger LOG = LoggerFactory.getLogger(ChannelFile.class);
+    private static final boolean LINUX = System.getProperty("os.name", "").equals("Linux");
+    private static final Path NULL_DEVICE = Path.of("/dev/null");
 
     private final Path path;
     private final Context disk;
@@ -127,6 +130,25 @@ final class ChannelFile implements DiskFile {
             return total;
         } catch (IOException e) {
             throw Failures.of("cannot read " + path + " at " + position, e);
+        } finally {
+            release();
+        }
+    }
+
+    @Override
+    public void prefetch(long position, int length) {
+        if (!LINUX || !sendToNullDevice(position, length)) {
+            DiskFile.super.prefetch(position, length);
+        }
+    }
+
+    /** On Linux, this sendfile loads the pages without copying them. Returns whether it loaded all. */
+    private boolean sendToNullDevice(long position, int length) {
+        var channel = acquire();
+        try (var sink = FileChannel.open(NULL_DEVICE, StandardOpenOption.WRITE)) {
+            return channel.transferTo(position, length, sink) == length;
+        } catch (IOException e) {
+            return false; // if the file is at fault, a read fails too
         } finally {
             release();
         }

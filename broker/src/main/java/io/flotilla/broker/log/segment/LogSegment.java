@@ -31,6 +31,8 @@ public final class LogSegment {
     private final long baseOffset;
     private final int indexIntervalBytes;
     private final VerifiedRanges verified = new VerifiedRanges();
+    private final VerifiedRanges loadedRanges = new VerifiedRanges();
+    private final SegmentTail tail = new SegmentTail();
 
     /** Null for a rolled segment that was not read recently. */
     private volatile @Nullable OffsetIndex index;
@@ -148,6 +150,18 @@ public final class LogSegment {
     /** The lowest offset that a transaction marker in this segment aborts; Long.MAX_VALUE if there is none. */
     public long firstAbortedOffset() {
         return markers.firstAbortedOffset();
+    }
+
+    VerifiedRanges loadedRanges() {
+        return loadedRanges;
+    }
+
+    SegmentTail tail() {
+        return tail;
+    }
+
+    String diskName() {
+        return disk.name();
     }
 
     VerifiedRanges verified() {

@@ -92,7 +92,7 @@ public final class LogSlice implements AutoCloseable {
 
     /**
      * Whether every byte was appended by this leader or {@linkplain #markVerified verified} in the last minute, with no
-     * truncation or report of corruption since. Such bytes are very likely in the page cache. Does no I/O.
+     * truncation or report of corruption since. Does no I/O.
      *
      * <p>This is enough to skip verification only for a receiver that checks every CRC and reports a mismatch, such as
      * a follower. For any other, use {@link #isTrusted}.
@@ -123,6 +123,43 @@ public final class LogSlice implements AutoCloseable {
         if (segment != null && bytes > 0 && current.isCurrent()) {
             segment.verified().add(verificationEpoch, position, position + bytes, nowNanos);
         }
+    }
+
+    /** How many leading bytes were appended or loaded recently. Any thread. */
+    int cachedBytes(long cacheNanos) {
+        return segment == null || segment.tail().contains(baseOffset, cacheNanos, current)
+                ? length
+                : segment.loadedRanges().coveredEnd(current.count(), position, position + length, cacheNanos)
+                        - position;
+    }
+
+    /** Loads the bytes from {@code from} on into the page cache, and returns whether it could. Any thread; blocks. */
+    boolean prefetch(int from) {
+        if (segment == null || !segment.retain()) {
+            return false;
+        }
+        try {
+            segment.file().prefetch((long) position + from, length - from);
+            return true;
+        } catch (DiskException e) {
+            return false; // the read that follows reports it
+        } finally {
+            segment.release();
+        }
+    }
+
+    void markLoaded(int from, long cacheNanos) {
+        Objects.requireNonNull(segment)
+                .loadedRanges()
+                .add(current.count(), position + from, position + length, cacheNanos);
+    }
+
+    String diskName() {
+        return Objects.requireNonNull(segment).diskName();
+    }
+
+    boolean isNearEnd(long bytesMax) {
+        return inActiveSegment && Objects.requireNonNull(segment).sizeBytes() - position <= bytesMax;
     }
 
     /**

@@ -138,18 +138,43 @@ public final class LogView {
     }
 
     /**
-     * Whether a {@link #read} from this offset, which must be in the log, is unlikely to wait for the disk: the file is
-     * open, the index is in memory, and the bytes were appended or verified recently. Does no I/O.
+     * Whether a read from this offset, which must be in the log, is unlikely to wait for the disk: the bytes were
+     * appended recently, the file is open, and the indexes that it needs are in memory. Does no I/O.
      */
-    public boolean isCached(long fromOffset, int maxBytes, long nowNanos) {
-        int i = segmentAt(fromOffset);
-        var segment = segments[i];
-        if (!segment.hasIndexInMemory() || !segment.hasOpenFile()) {
+    boolean isInTail(long offset, long cacheNanos) {
+        int first = segmentAt(offset);
+        if (!segments[first].tail().contains(offset, cacheNanos, current)) {
             return false;
         }
-        int from = segment.index().positionAtOrBelow(fromOffset - segment.baseOffset());
-        int to = (int) Math.min(bytesOf(i), (long) from + maxBytes);
-        return segment.verified().covers(current.verificationEpoch(), from, to, nowNanos);
+        for (int i = first; i < segments.length; i++) {
+            if ((i == first || segments[i].firstAbortedOffset() < logEnd) && !segments[i].hasIndexInMemory()) {
+                return false;
+            }
+        }
+        return segments[first].hasOpenFile();
+    }
+
+    void extendTail(long baseOffset, int bytes, long cacheNanos) {
+        segments[segments.length - 1].tail().onAppend(baseOffset, lastSegmentBytes - bytes, cacheNanos, current);
+    }
+
+    /** Whether at most this many bytes follow the offset, if its segment's records are of one size. Does no I/O. */
+    boolean isNearEnd(long offset, long bytesMax) {
+        int i = segmentAt(offset);
+        long next = i + 1 < segments.length ? segments[i + 1].baseOffset() : logEnd;
+        long bytes = bytesOf(i) * (next - offset) / Math.max(1, next - segments[i].baseOffset());
+        while (++i < segments.length && bytes <= bytesMax) {
+            bytes += bytesOf(i);
+        }
+        return bytes <= bytesMax;
+    }
+
+    /** Whether a later view of the partition still has this offset, in the same file and untruncated. */
+    public boolean readsLike(LogView later, long offset) {
+        return isCurrent()
+                && offset >= later.logStart
+                && offset < later.logEnd
+                && segments[segmentAt(offset)] == later.segments[later.segmentAt(offset)];
     }
 
     /**
@@ -169,7 +194,7 @@ public final class LogView {
     private LogSlice readSegment(int i, long fromOffset, int maxBytes, long upper) {
         var segment = segments[i];
         int size = bytesOf(i);
-        var cursor = reader(i, segment.index().positionAtOrBelow(fromOffset - segment.baseOffset()));
+        var cursor = readerAtOrBelow(i, fromOffset);
         boolean found = cursor.advance();
         while (found && cursor.batch().nextOffset() <= fromOffset) {
             found = cursor.advance();
@@ -199,6 +224,16 @@ public final class LogView {
         return upTo(i, cursor, Math.min(size, (long) start + maxBytes), upper);
     }
 
+    /** Prefers the start of the tail to an earlier index entry, whose page may not be cached in a quiet log. */
+    private SegmentReader readerAtOrBelow(int i, long offset) {
+        var segment = segments[i];
+        int indexed = segment.index().positionAtOrBelow(offset - segment.baseOffset());
+        var mark = segment.tail().markAtOrBelow(offset, current);
+        return mark != null && mark.position() > indexed
+                ? new SegmentReader(segment, mark, bytesOf(i), logEnd)
+                : reader(i, indexed);
+    }
+
     /** Whole batches from the cursor on; only the first may exceed the byte limit. */
     private LogSlice upTo(int i, SegmentReader first, long limit, long upper) {
         var segment = segments[i];
@@ -207,11 +242,12 @@ public final class LogView {
         long end = first.nextPosition();
         long nextOffset = first.batch().nextOffset();
         var cursor = first;
-        int jump = segment.index().positionAtOrBelow(upper - 1 - segment.baseOffset(), (int) limit);
+        OffsetIndex index = segment.index();
+        int jump = index.positionAtOrBelow(upper - 1 - segment.baseOffset(), (int) limit);
         if (jump > end) {
             cursor = reader(i, jump);
             end = jump;
-            nextOffset = segment.baseOffset() + segment.index().offsetAtOrBefore(jump);
+            nextOffset = segment.baseOffset() + index.offsetAtOrBefore(jump);
         }
         // Base offsets are covered by the header CRC, so a gap means that the previous batch's last offset is corrupt.
         long previousOffset = cursor == first ? baseOffset : nextOffset;
@@ -239,6 +275,9 @@ public final class LogView {
         for (int i = 0; i + 1 < segments.length; i++) {
             segments[i].dropIdleIndex(nowNanos);
             segments[i].verified().dropExpired(nowNanos);
+            if (!segments[i].hasIndexInMemory()) {
+                segments[i].loadedRanges().clear();
+            }
         }
     }
 
@@ -300,8 +339,9 @@ public final class LogView {
         long end = segment.baseOffset();
         long position = 0;
         try {
-            int from = segment.index().positionAtOrBelow(offset - 1 - end);
-            end += segment.index().offsetAtOrBefore(from);
+            OffsetIndex index = segment.index();
+            int from = index.positionAtOrBelow(offset - 1 - end);
+            end += index.offsetAtOrBefore(from);
             position = from;
             var cursor = new BatchCursor(segment.file(), from, bytesOf(last));
             while (cursor.advance() && cursor.batch().nextOffset() <= offset) {

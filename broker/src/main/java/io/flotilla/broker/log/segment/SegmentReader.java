@@ -15,12 +15,21 @@ final class SegmentReader {
 
     private final TruncationTracker.Generation current;
 
+    /** The base offset of the first batch; -1 if the index has it. */
+    private long firstOffset = -1;
+
     /** {@code from} must be a batch boundary. */
     SegmentReader(LogSegment segment, int from, int to, long logEnd, TruncationTracker.Generation current) {
         this.segment = segment;
         this.cursor = new BatchCursor(segment.file(), from, to);
         this.logEnd = logEnd;
         this.current = current;
+    }
+
+    /** Starts at a batch that may have no index entry. */
+    SegmentReader(LogSegment segment, SegmentTail.Mark from, int to, long logEnd) {
+        this(segment, from.position(), to, logEnd, from.generation());
+        this.firstOffset = from.offset();
     }
 
     /**
@@ -90,8 +99,8 @@ final class SegmentReader {
 
     /** The offset of an unreadable batch. {@code precedingEnd}, -1 if unknown, is unverified and therefore clamped. */
     private long offsetAt(long position, long precedingEnd) {
-        return clamp(
-                precedingEnd < 0 ? segment.baseOffset() + segment.index().offsetAtOrBefore(position) : precedingEnd);
+        long known = precedingEnd < 0 ? firstOffset : precedingEnd;
+        return clamp(known < 0 ? segment.baseOffset() + segment.index().offsetAtOrBefore(position) : known);
     }
 
     private long clamp(long offset) {

@@ -5,7 +5,8 @@ import java.util.List;
 
 /**
  * The byte ranges of one segment whose checksums matched recently, when they were appended or read back. Forgetting a
- * range is always safe: it is verified again. Thread-safe; no I/O happens under its monitor.
+ * range is always safe: it is verified again. Thread-safe; no I/O happens under its monitor. A second instance holds
+ * the ranges that {@link LogReaders} loaded, in its cache time.
  *
  * <p>Every call carries the log's {@linkplain TruncationTracker.Generation#verificationEpoch verification epoch}. A
  * newer epoch drops all ranges, and a range that was verified under an older one is ignored.
@@ -63,7 +64,12 @@ final class VerifiedRanges {
     }
 
     /** Whether unexpired ranges cover all of {@code [start, end)}. */
-    synchronized boolean covers(int currentEpoch, int start, int end, long nowNanos) {
+    boolean covers(int currentEpoch, int start, int end, long nowNanos) {
+        return coveredEnd(currentEpoch, start, end, nowNanos) == end;
+    }
+
+    /** How far unexpired ranges cover {@code [start, end)} without a gap. */
+    synchronized int coveredEnd(int currentEpoch, int start, int end, long nowNanos) {
         int covered = start;
         boolean advanced = currentEpoch == epoch;
         while (advanced && covered < end) {
@@ -76,7 +82,11 @@ final class VerifiedRanges {
                 }
             }
         }
-        return covered >= end;
+        return Math.min(covered, end);
+    }
+
+    synchronized void clear() {
+        ranges.clear();
     }
 
     synchronized void dropExpired(long nowNanos) {

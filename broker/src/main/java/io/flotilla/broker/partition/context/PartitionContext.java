@@ -1,6 +1,7 @@
 package io.flotilla.broker.partition.context;
 
 import io.flotilla.broker.isr.FollowerLog;
+import io.flotilla.broker.log.AppendedRange;
 import io.flotilla.broker.log.Flusher;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.DirectorySpace;
@@ -31,6 +32,7 @@ public final class PartitionContext {
     private final Loop loop;
     private final LoopMember member;
     private final Executor executor;
+    private final Executor guarded;
     private final PartitionErrors errors;
     private final RejectedProducers rejectedProducers;
     private final LongConsumer corruptionCheck;
@@ -40,6 +42,7 @@ public final class PartitionContext {
     /**
      * @param member the partition's loop callbacks
      * @param executor enqueues a task for the partition
+     * @param guarded does the same for a task that may throw the log's exceptions
      * @param corruptionCheck re-reads the log from an offset
      */
     public PartitionContext(
@@ -47,6 +50,7 @@ public final class PartitionContext {
             PartitionTopicConfig topicConfig,
             LoopMember member,
             Executor executor,
+            Executor guarded,
             LongConsumer corruptionCheck) {
         this.id = config.id();
         this.log = config.log();
@@ -57,6 +61,7 @@ public final class PartitionContext {
         this.loop = config.loop();
         this.member = member;
         this.executor = executor;
+        this.guarded = guarded;
         this.errors = new PartitionErrors(id, services.endpoints(), services.brokerId());
         this.rejectedProducers = new RejectedProducers();
         this.corruptionCheck = corruptionCheck;
@@ -100,6 +105,17 @@ public final class PartitionContext {
     /** Runs the task on the loop, deferring it while the partition is paused. Any thread. */
     public void execute(Runnable task) {
         executor.execute(task);
+    }
+
+    /** As {@link #execute}; the partition handles an I/O failure or corruption that the task throws. */
+    void executeGuarded(Runnable task) {
+        guarded.execute(task);
+    }
+
+    /** Accounts for an append to the log, as leader or follower. */
+    public void onAppended(AppendedRange range) {
+        space.onAppended(range.bytes());
+        services.readers().onAppended(log.view(), range.baseOffset(), range.bytes());
     }
 
     public PartitionErrors errors() {

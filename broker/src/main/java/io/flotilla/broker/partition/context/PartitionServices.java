@@ -2,6 +2,7 @@ package io.flotilla.broker.partition.context;
 
 import io.flotilla.broker.isr.Eligibility;
 import io.flotilla.broker.isr.LastContactTimes;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.partition.replication.ReplicaRequestSender;
 import io.flotilla.broker.partition.replication.ReplicaSessionIds;
 import io.flotilla.broker.partition.request.TransactionClient;
@@ -13,6 +14,7 @@ import java.util.concurrent.Executor;
  *
  * @param eligibility which brokers may join an ISR, according to the applied metadata
  * @param contacts when this broker last heard from other nodes
+ * @param readers read what a loop must not wait for
  * @param logFiles runs blocking segment deletion; never a loop
  * @param validators validate compressed and large requests; never a loop
  * @param transactions calls transaction coordinators
@@ -27,6 +29,7 @@ public record PartitionServices(
         ReplicaSessionIds sessions,
         BrokerEndpoints endpoints,
         PartitionListener listener,
+        LogReaders readers,
         Executor logFiles,
         Validators validators,
         TransactionClient transactions) {}

@@ -5,15 +5,20 @@ import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.DelayedFetch;
 import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.model.error.FlotillaError;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
-/** Consumer fetches that wait for the high watermark to advance. One per leader epoch; loop thread only. */
+/** Consumer fetches that wait for the high watermark or for the disk. One per leader epoch; loop thread only. */
 public final class PendingFetches {
     private final PartitionContext context;
     /** In arrival order. A fetch is removed only after its response, so that a log failure can still fail it. */
     private final Set<DelayedFetch> delayed = new LinkedHashSet<>();
+    /** The delayed fetches that wait for the disk. They do not expire, because their records exist. */
+    private final Map<DelayedFetch, DiskRead> reads = new HashMap<>();
+
     /** The high watermark at the last completion attempt. */
     private long lastHighWatermark = -1;
 
@@ -34,9 +39,8 @@ public final class PendingFetches {
         if (fetch.cancelled()) {
             return;
         }
-        boolean expired = context.nowNanos() - fetch.params().deadlineNanos() >= 0;
         delayed.add(fetch);
-        if (tryComplete(fetch, highWatermark, leaderEpoch, expired)) {
+        if (tryComplete(fetch, highWatermark, leaderEpoch, isExpired(fetch))) {
             delayed.remove(fetch);
         }
     }
@@ -59,9 +63,14 @@ public final class PendingFetches {
 
     public void cancel(DelayedFetch fetch) {
         delayed.remove(fetch);
+        DiskRead read = reads.remove(fetch);
+        if (read != null) {
+            read.cancel();
+        }
     }
 
     public void fail(FlotillaError error) {
+        lastHighWatermark = -1; // a truncation may lower it
         failFrom(Long.MIN_VALUE, error);
     }
 
@@ -70,15 +79,33 @@ public final class PendingFetches {
         List<DelayedFetch> failed = delayed.stream()
                 .filter(fetch -> fetch.params().offset() >= offset)
                 .toList();
-        failed.forEach(delayed::remove);
+        failed.forEach(this::cancel);
         failed.forEach(fetch -> fetch.callback().onFailure(error));
     }
 
-    /** Completes the fetch and returns true, unless it has too few bytes and has not expired. */
+    private boolean isExpired(DelayedFetch fetch) {
+        return context.nowNanos() - fetch.params().deadlineNanos() >= 0;
+    }
+
+    /** Completes the fetch and returns true, unless it has to wait for the disk or for more bytes. */
     private boolean tryComplete(DelayedFetch fetch, long highWatermark, int leaderEpoch, boolean expired) {
         FetchParams params = fetch.params();
         int bytesMax = Math.min(params.maxBytes(), params.maxBatchBytes());
         CommittedLog log = CommittedLog.of(context.log(), highWatermark, leaderEpoch);
+        if (reads.containsKey(fetch)) {
+            return false;
+        }
+        if (!log.isCached(params, context.services().readers())) {
+            reads.put(
+                    fetch,
+                    DiskRead.start(
+                            context,
+                            params.offset(),
+                            fetch.readClass(),
+                            () -> log.slice(params),
+                            read -> onRead(fetch, log, bytesMax, read)));
+            return false;
+        }
         LogSlice slice = log.slice(params);
         if (slice == null) {
             fetch.callback()
@@ -89,6 +116,24 @@ public final class PendingFetches {
                                     context.log().logEnd()));
             return true;
         }
+        return tryRespond(fetch, log, slice, bytesMax, expired);
+    }
+
+    private void onRead(DelayedFetch fetch, CommittedLog log, int bytesMax, DiskRead read) {
+        reads.remove(fetch);
+        if (fetch.cancelled()) {
+            return;
+        }
+        LogSlice slice = read.take();
+        if (slice != null && tryRespond(fetch, log, slice, bytesMax, isExpired(fetch))) {
+            delayed.remove(fetch);
+        } else if (slice == null || lastHighWatermark > log.highWatermark()) {
+            completeOrDelay(fetch, Math.max(lastHighWatermark, log.highWatermark()), log.leaderEpoch());
+        }
+    }
+
+    private boolean tryRespond(DelayedFetch fetch, CommittedLog log, LogSlice slice, int bytesMax, boolean expired) {
+        FetchParams params = fetch.params();
         if (slice.length() > params.maxBatchBytes()) {
             slice.close();
             fetch.callback().onFailure(context.errors().batchTooLargeForClient(slice.length(), params.maxBatchBytes()));

@@ -262,7 +262,7 @@ public final class FollowerReplica implements ReplicaRole {
         }
         FollowerAppendResult outcome = log.appendAsFollower(batches, state.leaderEpoch());
         if (outcome instanceof FollowerAppendResult.Appended appended) {
-            context.space().onAppended(appended.range().bytes());
+            context.onAppended(appended.range());
             context.services().listener().onReplicated(appended.range().bytes());
             return true;
         }

@@ -149,7 +149,7 @@ public final class LeaderReplica implements ReplicaRole {
                 : context.log().producers().checkSparse(batches, sparse.previous(), expiryMs);
         if (sparse != null && sequenceCheck instanceof SequenceCheckResult.Retry retry) {
             // Only the committed log proves that a batch is stored, or that it never will be.
-            AppendCallback lookup = new SparseRetry(context, request, sparse.readers(), callback);
+            AppendCallback lookup = new SparseRetry(context, request, callback);
             delayAck(request, lookup, result(retry.baseOffsetMax(), retry.baseOffsetMax(), -1, true));
             return;
         }
@@ -234,7 +234,7 @@ public final class LeaderReplica implements ReplicaRole {
             }
             return;
         }
-        context.space().onAppended(range.bytes());
+        context.onAppended(range);
         context.services().listener().onAppended(range.nextOffset() - range.baseOffset(), range.bytes());
         state.onAppended(range.nextOffset(), context.nowNanos());
         context.markDirty();
@@ -695,6 +695,7 @@ public final class LeaderReplica implements ReplicaRole {
         transactions.failAll(error);
         fetches.fail(error);
         endQueries.fail(error);
+        followerFetches.cancelReads();
         deletions.fail();
     }
 

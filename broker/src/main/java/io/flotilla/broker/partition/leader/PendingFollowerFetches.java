@@ -3,6 +3,8 @@ package io.flotilla.broker.partition.leader;
 import io.flotilla.broker.isr.LeaderState;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogView;
+import io.flotilla.broker.log.segment.ReadClass;
+import io.flotilla.broker.partition.context.DiskRead;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.replication.FollowerStream;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
@@ -10,7 +12,6 @@ import io.flotilla.broker.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.partition.replication.ReplicaResponse;
 import io.flotilla.broker.partition.replication.ReplicaResponseCallback;
 import io.flotilla.broker.partition.replication.ReplicaResponseHeader;
-import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +45,9 @@ final class PendingFollowerFetches {
     private final LeaderState leader;
     /** By follower. A fetch is removed only after its response, so that a log failure can still fail it. */
     private final Map<Integer, Pending> delayed = new TreeMap<>();
+    /** By follower: the delayed fetches that wait for the disk. */
+    private final Map<Integer, DiskRead> reads = new TreeMap<>();
+
     /** By follower. */
     private final Map<Integer, SentOffsets> lastSent = new TreeMap<>();
 
@@ -62,6 +67,7 @@ final class PendingFollowerFetches {
             ReplicaRequest request,
             ReplicaRequestType.Fetch fetch,
             ReplicaResponseCallback callback) {
+        cancelRead(from.brokerId());
         delayed.put(from.brokerId(), new Pending(from, request, fetch, callback, ticks, null));
     }
 
@@ -75,13 +81,26 @@ final class PendingFollowerFetches {
 
     void drop(int brokerId) {
         delayed.remove(brokerId);
+        cancelRead(brokerId);
+    }
+
+    private void cancelRead(int brokerId) {
+        DiskRead read = reads.remove(brokerId);
+        if (read != null) {
+            read.cancel();
+        }
+    }
+
+    void cancelReads() {
+        reads.values().forEach(DiskRead::cancel);
+        reads.clear();
     }
 
     /** Drops the fetch from this stream, but not one from a newer stream of the same broker. */
     void onStreamClosed(FollowerStream stream) {
         Pending present = delayed.get(stream.brokerId());
         if (present != null && present.from().streamId() <= stream.streamId()) {
-            delayed.remove(stream.brokerId());
+            drop(stream.brokerId());
         }
     }
 
@@ -122,8 +141,8 @@ final class PendingFollowerFetches {
     private void respondIf(Predicate<Pending> due) {
         for (var all = delayed.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Integer, Pending> next = all.next();
-            if (due.test(next.getValue())) {
-                Pending rest = respond(next.getValue());
+            if (!reads.containsKey(next.getKey()) && due.test(next.getValue())) {
+                Pending rest = readAndRespond(next.getValue());
                 if (rest == null) {
                     all.remove();
                 } else {
@@ -136,6 +155,7 @@ final class PendingFollowerFetches {
     void fail(FlotillaError error) {
         List<Pending> all = List.copyOf(delayed.values());
         delayed.clear();
+        cancelReads();
         all.forEach(waiting -> waiting.request().reject(waiting.callback(), error));
     }
 
@@ -178,24 +198,40 @@ final class PendingFollowerFetches {
                 && isInSync(waiting);
     }
 
-    private boolean mayWaitForDisk(LogView view, ReplicaRequestType.Fetch fetch) {
-        long offset = fetch.logEnd();
-        return offset >= view.logStart()
-                && offset < view.logEnd()
-                && !view.isCached(offset, fetch.maxBytes(), context.nowNanos());
+    /** Returns what stays pending: all of a fetch that waits for the disk, or else what {@link #respond} returns. */
+    private @Nullable Pending readAndRespond(Pending waiting) {
+        ReplicaRequestType.Fetch fetch = waiting.fetch();
+        LogView view = context.log().view();
+        if (waiting.previous() != null) { // it ended at the log end, so all that follows was just appended
+            return respond(waiting, view.readAfter(waiting.previous(), fetch.maxBytes()));
+        }
+        Supplier<@Nullable LogSlice> open = () -> view.read(fetch.logEnd(), fetch.maxBytes(), view.logEnd());
+        if (context.services().readers().isCached(view, fetch.logEnd())) {
+            return respond(waiting, open.get());
+        }
+        reads.put(
+                waiting.from().brokerId(),
+                DiskRead.start(context, fetch.logEnd(), ReadClass.FOLLOWER, open, read -> onRead(waiting, read)));
+        return waiting;
+    }
+
+    private void onRead(Pending waiting, DiskRead read) {
+        int follower = waiting.from().brokerId();
+        reads.remove(follower);
+        LogSlice records = read.take();
+        Pending rest = records == null ? readAndRespond(waiting) : respond(waiting, records);
+        if (rest == null) {
+            delayed.remove(follower);
+        } else {
+            delayed.put(follower, rest);
+        }
+        context.markDirty();
     }
 
     /** Sends one response. Returns the remainder of a pipelined fetch, or null if the fetch is complete. */
-    private @Nullable Pending respond(Pending waiting) {
+    private @Nullable Pending respond(Pending waiting, @Nullable LogSlice records) {
         ReplicaRequestType.Fetch fetch = waiting.fetch();
-        LogView view = context.log().view();
         LogSlice previous = waiting.previous();
-        if (previous == null && mayWaitForDisk(view, fetch)) {
-            Workers.handOff(); // or a flusher task deferred on this thread would wait for the disk read
-        }
-        LogSlice records = previous == null
-                ? view.read(fetch.logEnd(), fetch.maxBytes(), context.log().logEnd())
-                : view.readAfter(previous, fetch.maxBytes());
         FollowerStream from = waiting.from();
         Pending rest = records != null && continues(waiting, records)
                 ? new Pending(

@@ -3,6 +3,7 @@ package io.flotilla.broker.partition.leader;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogTruncatedException;
 import io.flotilla.broker.log.segment.LogView;
+import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.log.segment.SequenceSearch;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.request.AppendCallback;
@@ -18,7 +19,6 @@ import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.record.SparseSequence;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
@@ -30,13 +30,11 @@ final class SparseRetry implements AppendCallback {
 
     private final PartitionContext context;
     private final AppendRequest request;
-    private final Executor readers;
     private final AppendCallback callback;
 
-    SparseRetry(PartitionContext context, AppendRequest request, Executor readers, AppendCallback callback) {
+    SparseRetry(PartitionContext context, AppendRequest request, AppendCallback callback) {
         this.context = context;
         this.request = request;
-        this.readers = readers;
         this.callback = callback;
     }
 
@@ -48,7 +46,10 @@ final class SparseRetry implements AppendCallback {
             return;
         }
         try {
-            readers.execute(() -> lookUp(view, committed));
+            context.services()
+                    .readers()
+                    .executor(view, view.logStart(), ReadClass.LOOKUP)
+                    .execute(() -> lookUp(view, committed));
         } catch (RejectedExecutionException e) {
             onFailed(FlotillaError.unknown(ErrorCode.LEADER_NOT_AVAILABLE, "the broker is shutting down"));
         }

@@ -4,7 +4,6 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.KafkaBatchValidator;
 import java.nio.ByteBuffer;
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -46,9 +45,8 @@ public record AppendRequest(
      * Allows gaps in the sequences. The batches are uncompressed, of one producer and ascending; acks is ALL.
      *
      * @param previous the required sparse sequence of the producer's last batch; -1 skips the check
-     * @param readers searches the log if the request is a retry
      */
-    public record Sparse(long previous, Executor readers) {}
+    public record Sparse(long previous) {}
 
     public AppendRequest(CallContext context, int leaderEpoch, Acks acks, ByteBuffer batches) {
         this(context, leaderEpoch, acks, batches, null, null, null);

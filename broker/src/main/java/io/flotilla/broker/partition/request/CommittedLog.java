@@ -3,6 +3,7 @@ package io.flotilla.broker.partition.request;
 import io.flotilla.broker.isr.EpochEnd;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.segment.CorruptLogException;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
 import io.flotilla.broker.log.segment.LogView;
@@ -23,6 +24,11 @@ public record CommittedLog(LogView view, long highWatermark, long lastStableOffs
     /** The offset up to which a fetch or search may read. */
     public long readableEnd(boolean readCommitted) {
         return readCommitted ? lastStableOffset : highWatermark;
+    }
+
+    /** Whether a loop may call {@link #slice} or {@link #read}. If not, use {@link LogReaders#read}. */
+    public boolean isCached(FetchParams params, LogReaders readers) {
+        return params.offset() >= readableEnd(params.readCommitted()) || readers.isCached(view, params.offset());
     }
 
     /** Reads as {@link LogView#read} does, at the fetch's isolation level. */

@@ -1,14 +1,18 @@
 package io.flotilla.broker.partition.request;
 
+import io.flotilla.broker.log.segment.ReadClass;
+
 /** A cancellable consumer fetch that has not completed yet. */
 public final class DelayedFetch {
     private final FetchParams params;
+    private final ReadClass readClass;
     private final ResultCallback<FetchResult> callback;
     /** Written by the caller's thread, read by the loop. */
     private volatile boolean cancelled;
 
-    public DelayedFetch(FetchParams params, ResultCallback<FetchResult> callback) {
+    public DelayedFetch(FetchParams params, ReadClass readClass, ResultCallback<FetchResult> callback) {
         this.params = params;
+        this.readClass = readClass;
         this.callback = callback;
     }
 
@@ -18,6 +22,10 @@ public final class DelayedFetch {
 
     public ResultCallback<FetchResult> callback() {
         return callback;
+    }
+
+    public ReadClass readClass() {
+        return readClass;
     }
 
     public boolean cancelled() {

@@ -46,6 +46,10 @@ final class ConvertedRegion implements RegionBytes {
         events.onConverted(result.converted());
     }
 
+    LogSlice slice() {
+        return slice;
+    }
+
     /** 0 until it is prepared. */
     @Override
     public int sizeBytes() {

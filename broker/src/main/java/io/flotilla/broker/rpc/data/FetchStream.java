@@ -26,6 +26,7 @@ import io.flotilla.proto.v1.FetchResponse;
 import io.grpc.ServerCall;
 import java.util.Comparator;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -52,12 +53,17 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
     private volatile boolean ended;
 
+    /** The slice that was last loaded again; drain task only. */
+    private @Nullable LogSlice reloaded;
+
+    private volatile CompletableFuture<?> reload = CompletableFuture.completedFuture(null);
+
     FetchStream(ServerCall<FetchRequest, BatchesResponse> call, CallContext context, DataPath path) {
         this.call = call;
         this.path = path;
         this.context = context;
         this.api = new FetchApi(path);
-        this.responses = new ResponseQueue<>(call, path.readers(), this);
+        this.responses = new ResponseQueue<>(call, path.readers().cached(), this);
         this.memory = CallMemory.of(call);
         this.transport = call.getAttributes().get(CallControl.ATTRIBUTE);
         this.requests = new InFlightRequests(responses, memory);
@@ -93,6 +99,29 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
         // Cancel in arrival order: set iteration order is not deterministic.
         waiting.stream().sorted(Comparator.comparingLong(fetch -> fetch.number)).forEach(PendingFetch::cancel);
         responses.stop();
+        reload.cancel(false);
+    }
+
+    /** A response that waited for a slow client may have left the page cache. It is loaded again, once. */
+    @Override
+    public boolean canSend(BatchesResponse response) {
+        LogSlice slice = sliceOf(response.batches());
+        if (slice != null && slice != reloaded && !path.readers().isCached(slice)) {
+            reloaded = slice;
+            reload = path.readers().reload(slice);
+            var unused = reload.whenComplete((done, failure) -> responses.resume());
+        }
+        return reload.isDone();
+    }
+
+    private static @Nullable LogSlice sliceOf(RegionBytes batches) {
+        if (batches instanceof FileBackedBytes file) {
+            return file.slice();
+        }
+        if (batches instanceof ConvertedRegion converted) {
+            return converted.slice();
+        }
+        return batches instanceof SliceRegion stored ? stored.slice() : null;
     }
 
     @Override

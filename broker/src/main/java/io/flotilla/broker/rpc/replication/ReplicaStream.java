@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leader's end of a replica stream: passes a follower's requests to partitions, and sends responses while it has
- * credit. gRPC calls it on one thread, and responses arrive from partition loops. The reader pool sends them, unless
- * they are small.
+ * credit. gRPC calls it on one thread, and responses arrive from partition loops. Unless they are small, a thread that
+ * no consumer can occupy sends them, and the heartbeats.
  */
 final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         implements ResponseQueue.Hooks<BatchesResponse>, LoopMember {
@@ -41,7 +41,7 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
 
     private static final int RESPONSES_PER_MESSAGE_MAX = 1_024;
 
-    /** Up to this many queued bytes are sent from the partition loop, saving a thread hop; more go to the readers. */
+    /** Up to this many queued bytes are sent from the partition loop, saving a thread hop. */
     private static final int ON_LOOP_BYTES_MAX = 256 << 10;
 
     private final ServerCall<FetchReplicaRequest, BatchesResponse> call;
@@ -67,7 +67,7 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         this.call = call;
         this.path = path;
         this.streams = streams;
-        this.responses = new ResponseQueue<>(call, path.readers(), this);
+        this.responses = new ResponseQueue<>(call, path.readers().replication(), this);
         this.heardAtNanos = path.clock().nanos();
         this.writtenAtNanos = heardAtNanos;
     }

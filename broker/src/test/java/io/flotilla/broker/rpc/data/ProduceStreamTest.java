@@ -6,6 +6,7 @@ import io.flotilla.broker.api.data.DataPath;
 import io.flotilla.broker.api.data.MetadataPartitionResolver;
 import io.flotilla.broker.api.data.PartitionLookup;
 import io.flotilla.broker.api.data.StreamLimits;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.rpc.Await;
@@ -108,7 +109,7 @@ class ProduceStreamTest {
                         1, cluster::image, id -> Optional.of(cluster.node(1).partition), (broker, listener) -> ""),
                 new PartitionLookup.Ports(new SimulatedLoop(), () -> CompletableFuture.completedFuture(0L)),
                 new SystemClock(),
-                Runnable::run,
+                new LogReaders(Runnable::run, new SystemClock()),
                 new StreamLimits(bytesMax, requestsMax, 64, 1 << 20, 1_000_000_000L),
                 "CLIENT");
         return new ProduceStream(call, CallContext.internal("test"), path);

@@ -13,6 +13,7 @@ import io.flotilla.broker.log.producer.ProducerLimits;
 import io.flotilla.broker.log.scrub.LogScrubber;
 import io.flotilla.broker.log.scrub.ReplicaComparator;
 import io.flotilla.broker.log.scrub.ScrubScheduler;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.partition.Partition;
@@ -235,7 +236,12 @@ public final class NodeWiring {
                 /* metadataLoop= */ new TaskThread(process),
                 /* lookups= */ control,
                 /* gatewayLoops= */ List.of(new TaskThread(process)),
-                /* readers= */ new TaskThread(process),
+                // A small cache, so that a reader that lags waits for the disk.
+                new LogReaders(
+                        new TaskThread(process),
+                        new TaskThread(process, process.delays()::syncNanos),
+                        process.clock(),
+                        64 << 10),
                 /* logFiles= */ new TaskThread(process, process.delays()::syncNanos),
                 new Validators(new TaskThread(process)),
                 // Small, so that slabs are reused at once and a use after release corrupts records.
