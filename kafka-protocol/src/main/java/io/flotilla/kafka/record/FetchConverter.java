@@ -2,6 +2,7 @@ package io.flotilla.kafka.record;
 
 import io.flotilla.broker.log.segment.DecompressionLimit;
 import io.flotilla.model.record.BatchLayout;
+import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordReader;
@@ -12,7 +13,9 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.ByteBufferOutputStream;
@@ -24,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #passesThrough} unchanged. Not thread-safe.
  */
 public final class FetchConverter {
+    /** The size of an abort marker; an empty batch is smaller. */
+    static final int PLACEHOLDER_BYTES_MAX = 78;
+
     /** A record's length, attributes, timestamp, offset and key length. */
     private static final int RECORD_PREFIX_BYTES_MAX = 26;
 
@@ -90,6 +96,26 @@ public final class FetchConverter {
         } else {
             convert(onHeap(batch));
         }
+    }
+
+    /**
+     * Ends the batches with an empty one in place of this empty or aborted batch. If there are no others, an aborted
+     * batch becomes an abort marker instead: after a lone empty batch, kafka-go rewinds and kafkajs does not advance.
+     */
+    void addPlaceholder(BatchView batch) {
+        if (sizeBytes > 0 || batch.recordCount() == 0) {
+            add(BatchView.at(BatchRewrite.filler(batch, batch.lastOffset()), 0));
+            return;
+        }
+        batches.write(MemoryRecords.withEndTransactionMarker(
+                        batch.lastOffset(),
+                        Math.max(0, batch.maxTimestampMs()),
+                        batch.leaderEpoch(),
+                        batch.producerId(),
+                        (short) batch.producerEpoch(),
+                        new EndTransactionMarker(ControlRecordType.ABORT, 0))
+                .buffer());
+        sizeBytes = batches.position();
     }
 
     /** Copies a direct batch to the heap, because the codecs need arrays. */

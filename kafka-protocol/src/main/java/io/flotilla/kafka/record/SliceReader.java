@@ -10,7 +10,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchLayout;
-import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import java.nio.ByteBuffer;
@@ -29,8 +28,8 @@ import org.xerial.snappy.SnappyError;
  *   <li>Large Kafka-encoded batches are sent from the file. Of a trusted slice only their headers are read; any other
  *       is verified first.
  *   <li>Other Kafka-encoded batches are read into a pooled buffer, verified, and sent from there.
- *   <li>If any batch needs conversion, or was aborted and becomes a filler batch, the verified batches go through a
- *       {@link FetchConverter}.
+ *   <li>If any batch needs conversion, or is left out because it was aborted or has no records, the verified batches go
+ *       through a {@link FetchConverter}.
  * </ol>
  *
  * <p>Used by one thread at a time. The caller closes it, and the slice.
@@ -259,21 +258,31 @@ public final class SliceReader implements AutoCloseable {
         records.add(runStart, runBytes);
     }
 
+    /**
+     * Leaves gaps where batches are empty or aborted, because kafka-go panics on consecutive empty batches. One batch
+     * stands for a gap at the end, so that the consumer's position passes it.
+     */
     private MemoryRecords convert(ByteBuffer bytes, int firstBatchLimit, int limit) {
         var converter = new FetchConverter(options.recompress(), options.zstdAllowed(), Math.min(limit, verifiedBytes));
         try {
+            BatchView gapEnd = null;
             for (int position = 0; position < verifiedBytes; ) {
-                BatchView entry = BatchView.at(bytes, position);
-                BatchView batch = slice.aborted().contains(entry)
-                        ? BatchView.at(BatchRewrite.filler(entry, entry.lastOffset()), 0)
-                        : entry;
-                if (converter.sizeBytes() + converter.estimate(batch) > (position == 0 ? firstBatchLimit : limit)) {
+                BatchView batch = BatchView.at(bytes, position);
+                boolean omitted = batch.recordCount() == 0 || slice.aborted().contains(batch);
+                int size = omitted ? FetchConverter.PLACEHOLDER_BYTES_MAX : converter.estimate(batch);
+                if (converter.sizeBytes() + size > (hasRecords ? limit : firstBatchLimit)) {
                     break;
                 }
-                converter.add(batch);
-                hasRecords |= batch.recordCount() > 0;
-                position = entry.end();
+                if (!omitted) {
+                    converter.add(batch);
+                    hasRecords = true;
+                }
+                gapEnd = omitted ? batch : null;
+                position = batch.end();
                 nextOffset = batch.nextOffset();
+            }
+            if (gapEnd != null) {
+                converter.addPlaceholder(gapEnd);
             }
         } catch (CorruptBatchException e) {
             fail(ErrorCode.CORRUPT_MESSAGE, e);
@@ -297,7 +306,7 @@ public final class SliceReader implements AutoCloseable {
         return nextOffset;
     }
 
-    /** False if all the batches that {@link #read} returned were aborted, or emptied by compaction. */
+    /** False if {@link #read} found only batches that were aborted, or emptied by compaction. */
     public boolean hasRecords() {
         return hasRecords;
     }

@@ -3,6 +3,8 @@ package io.flotilla.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.testkit.internal.ClusterLayout;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -12,8 +14,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Flotilla responds to each script of requests as Kafka 4.3 does. */
 class KafkaConformanceTest {
     @RegisterExtension
-    static final InProcessCluster NODE =
-            InProcessCluster.ofNodes(1, Map.of("transaction.state.log.num.partitions", "3"));
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(
+            1, Map.of("transaction.state.log.num.partitions", "3", "log.cleaner.backoff.ms", "200"));
 
     @ParameterizedTest
     @MethodSource("io.flotilla.conformance.KafkaScript#all")
@@ -24,7 +26,8 @@ class KafkaConformanceTest {
 
     @Test
     void transcriptBelowMinIsrMatchesKafka() throws Exception {
-        try (InProcessCluster cluster = InProcessCluster.ofBrokers(1, 2)) {
+        var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 2), false);
+        try (InProcessCluster cluster = InProcessCluster.of(layout, Map.of("broker.rack", "zone"))) {
             var script = new MinIsrScript(cluster.start().node(2)::shutDown);
 
             assertThat(script.runAgainst(cluster.address(1))).containsExactlyElementsOf(script.expected());

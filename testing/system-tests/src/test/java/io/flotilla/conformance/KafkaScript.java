@@ -28,7 +28,7 @@ public abstract class KafkaScript {
         this.name = name;
     }
 
-    /** Every script for a single broker, or the one that the system property flotilla.kafka.script names. */
+    /** Every script for a single broker, or those that match the system property flotilla.kafka.script. */
     public static List<KafkaScript> all() {
         List<KafkaScript> scripts = new ArrayList<>();
         scripts.add(new AdminScript());
@@ -43,8 +43,9 @@ public abstract class KafkaScript {
         scripts.add(new ShareConsumerScript());
         scripts.add(new ShareAdminScript());
         scripts.add(new TransactionsScript());
+        scripts.add(new OffsetGapsScript()); // after TransactionsScript, which lists all transactional ids
         String only = System.getProperty("flotilla.kafka.script");
-        scripts.removeIf(script -> only != null && !script.name.equals(only));
+        scripts.removeIf(script -> only != null && !script.name.matches(only));
         return scripts;
     }
 

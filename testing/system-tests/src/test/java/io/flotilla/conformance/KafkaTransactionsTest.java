@@ -56,7 +56,6 @@ class KafkaTransactionsTest {
         }
     }
 
-    /** kafkajs cannot advance past filler batches, and would repeat an immediate response's fetch without pause. */
     @Test
     void fetchThatFindsOnlyAbortedRecordsBeforeAnOpenTransactionWaits() throws IOException {
         CLUSTER.createTopic("blocked", 1);

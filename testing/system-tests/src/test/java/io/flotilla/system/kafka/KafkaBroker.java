@@ -36,6 +36,7 @@ final class KafkaBroker implements AutoCloseable {
                 share.coordinator.state.topic.min.isr=1
                 share.coordinator.state.topic.num.partitions=1
                 group.initial.rebalance.delay.ms=0
+                log.cleaner.backoff.ms=200
                 log.dirs=%s
                 """.formatted(
                         id == 1 ? "broker,controller" : "broker",
