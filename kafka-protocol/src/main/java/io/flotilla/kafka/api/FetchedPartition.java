@@ -92,11 +92,15 @@ final class FetchedPartition {
         Errors code = error.code() == ErrorCode.OFFSET_NOT_AVAILABLE && !rack.isEmpty()
                 ? Errors.OFFSET_NOT_AVAILABLE
                 : KafkaErrors.ofFetch(error, version);
-        response.setErrorCode(code.code());
-        if (!rack.isEmpty() && wanted.leaderEpoch == Partition.ANY_EPOCH && code == Errors.NOT_LEADER_OR_FOLLOWER) {
-            // librdkafka 2.0 sends no epoch, and after this error alone stays with a follower for five minutes.
-            error.leader().ifPresent(leader -> response.setPreferredReadReplica(leader.brokerId()));
+        if (code == Errors.NOT_LEADER_OR_FOLLOWER
+                && !rack.isEmpty()
+                && wanted.leaderEpoch == Partition.ANY_EPOCH
+                && error.leader().isPresent()) {
+            // librdkafka 2.0 and kafkajs send no epoch, and after this error stay with a follower for five minutes.
+            response.setPreferredReadReplica(error.leader().get().brokerId());
+            return;
         }
+        response.setErrorCode(code.code());
         if (version >= LEADER_HINT_VERSION) {
             error.leader()
                     .ifPresent(leader -> response.currentLeader()
@@ -170,7 +174,7 @@ final class FetchedPartition {
     }
 
     /**
-     * Bytes that do not count toward min_bytes, or kafkajs would fetch them without pause. Valid until
+     * The size of a placeholder before an open transaction, which does not count toward min_bytes. Valid until
      * {@link #release}.
      */
     int blockedEmptyBytes() {

@@ -128,14 +128,18 @@ public final class KafkaApis {
                 admin(request, new UsersHandler(context, request, caller)::handle);
             case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS ->
                 admin(request, new QuotasHandler(context, request, caller)::handle);
-            case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT ->
-                PendingResponse.of(new TransactionsHandler(context, request, caller).handle());
+            case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT -> transaction(request, caller);
             case DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS ->
                 coordinator(request, new TransactionAdminHandler(context, request, caller)::handle);
             case CREATE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN ->
                 noDelegationTokens(request);
             case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> throw request.noHandler(); // see KafkaConnection
         };
+    }
+
+    private PendingResponse transaction(KafkaRequest request, CallContext caller) {
+        staleMetadata.onProduce();
+        return PendingResponse.of(new TransactionsHandler(context, request, caller).handle());
     }
 
     private PendingResponse membership(KafkaRequest request, CallContext caller) {
@@ -229,9 +233,11 @@ public final class KafkaApis {
                     && known.error().code() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
                 return response.setErrorCode(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
             }
-            return failure == null
-                    ? response.setProducerId(allocated.getProducerId()).setProducerEpoch((short) 0)
-                    : response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+            if (failure != null) {
+                staleMetadata.onNoProducerId();
+                return response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+            }
+            return response.setProducerId(allocated.getProducerId()).setProducerEpoch((short) 0);
         });
     }
 }

@@ -26,14 +26,22 @@ final class StaleMetadataFilter {
         producer = true;
     }
 
+    /** Clients would repeat InitProducerId over this connection, although only another broker may get new ids. */
+    void onNoProducerId() {
+        if (context.apis().isolation().isControllerSilent()) {
+            redirected = true;
+        }
+    }
+
     /**
      * Whether FindCoordinator must not name this broker for the key. The connection then closes, because clients repeat
      * the lookup over a working one. A transactional client counts as a producer.
      */
     boolean redirectsCoordinator(MetadataImage image, String internalTopic, String key) {
         IsolationDetector isolation = context.apis().isolation();
-        boolean redirects = (isolation.isFailoverWindow() || internalTopic.equals(InternalTopics.TRANSACTION_STATE))
-                && isolation.isIsolatedCoordinator(image, internalTopic, key);
+        boolean redirects =
+                (producer || isolation.isFailoverWindow() || internalTopic.equals(InternalTopics.TRANSACTION_STATE))
+                        && isolation.isIsolatedCoordinator(image, internalTopic, key);
         if (redirects) {
             redirected = true;
         }

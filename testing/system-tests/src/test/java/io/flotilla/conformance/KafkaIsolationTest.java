@@ -23,11 +23,17 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
@@ -72,6 +78,7 @@ class KafkaIsolationTest {
             assertThat(produce(socket, partition)).isEqualTo(Errors.NONE);
         }
         assertThat(findCoordinator(broker).nodeId()).isEqualTo(broker);
+        assertThatTheFollowerSendsAConsumerToTheLeader(peer, broker, partition);
 
         CLUSTER.node(peer).shutDown();
         Await.until(
@@ -90,6 +97,7 @@ class KafkaIsolationTest {
             assertThat(socket.awaitClosed()).isZero();
         }
         assertThatTheLookupIsRedirected(broker, KafkaRequests.findCoordinator("readers", 3));
+        assertThatATransactionalCommitIsRedirected(broker, remoteId);
 
         assertThat(leaders(metadata(broker, "unreplicated"))).containsExactlyInAnyOrder(broker, peer);
         assertThat(brokers(metadata(broker, "unreplicated"))).isEqualTo(BROKERS);
@@ -100,6 +108,58 @@ class KafkaIsolationTest {
         assertThatTheLastBrokerServesReadersAndRedirectsWriters(broker, peer, partition);
         assertThatTheLookupIsRedirected(broker, findTransactionCoordinator(localId));
         assertThatTheRequestIsNotForwarded(broker, remoteId);
+        assertThatATransactionalCommitIsRedirected(broker, remoteId);
+        assertThatATransactionalCommitIsRedirected(broker, localId);
+        assertThatAProducerThatGetsNoIdIsDisconnected(broker);
+    }
+
+    /** After an error, kafkajs would stay with the follower. */
+    private static void assertThatTheFollowerSendsAConsumerToTheLeader(int follower, int leader, int partition) {
+        var fetch = KafkaRequests.fetch("replicated", Uuid.ZERO_UUID, 0).setRackId("zone");
+        fetch.topics().get(0).partitions().get(0).setPartition(partition);
+        var fetched = call(follower, fetch, 11, FetchResponseData.class)
+                .responses()
+                .get(0)
+                .partitions()
+                .get(0);
+        assertThat(Errors.forCode(fetched.errorCode())).isEqualTo(Errors.NONE);
+        assertThat(fetched.preferredReadReplica()).isEqualTo(leader);
+    }
+
+    private static void assertThatATransactionalCommitIsRedirected(int broker, String transactionalId)
+            throws IOException {
+        var commit = new TxnOffsetCommitRequestData()
+                .setTransactionalId(transactionalId)
+                .setGroupId("readers")
+                .setProducerId(1)
+                .setTopics(List.of(new TxnOffsetCommitRequestTopic()
+                        .setName("replicated")
+                        .setPartitions(List.of(new TxnOffsetCommitRequestPartition()))));
+        try (KafkaSocket socket = CLUSTER.connect(broker)) {
+            for (int version : List.of(3, 5)) {
+                var topic = socket.call(commit, version, TxnOffsetCommitResponseData.class)
+                        .topics()
+                        .get(0);
+                assertThat(Errors.forCode(topic.partitions().get(0).errorCode()))
+                        .isEqualTo(Errors.NOT_COORDINATOR);
+            }
+            var lookup = socket.call(KafkaRequests.findCoordinator("readers", 3), 3, FindCoordinatorResponseData.class);
+            assertThat(Errors.forCode(lookup.errorCode())).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
+            assertThat(socket.awaitClosed()).isZero();
+        }
+    }
+
+    private static void assertThatAProducerThatGetsNoIdIsDisconnected(int broker) throws IOException {
+        var request = new InitProducerIdRequestData().setTransactionalId(null);
+        try (KafkaSocket socket = CLUSTER.connect(broker)) {
+            Errors error;
+            do { // until the broker's block of ids is used up
+                error = Errors.forCode(socket.call(request, 4, InitProducerIdResponseData.class)
+                        .errorCode());
+            } while (error == Errors.NONE);
+            assertThat(error).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+            assertThat(socket.awaitClosed()).isZero();
+        }
     }
 
     /** Kafka's clients repeat a failed lookup on the connection that they already have. */

@@ -40,8 +40,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 
 /**
  * Coordinates the groups of the offsets partitions that this broker leads, on a {@link CoordinatorRuntime}. Any thread
@@ -131,6 +133,20 @@ public final class GroupCoordinatorService implements MetadataListener {
                 ResultCallback.of(
                         results -> written.complete(() -> callback.onResult(results)),
                         error -> written.complete(() -> callback.onFailure(error)))));
+        var failed = new AtomicBoolean();
+        Consumer<FlotillaError> fail = error -> {
+            if (failed.compareAndSet(false, true)) {
+                callback.onFailure(error);
+            }
+        };
+        // An isolated coordinator (R13) does not wait for the enlistment to time out. Cancelling prevents the write.
+        runtime.notifyShard(
+                commit.group(),
+                shard -> shard.ifIsolated(error -> {
+                    if (number.cancel(false)) {
+                        fail.accept(error);
+                    }
+                }));
         // The two writes overlap, and the response waits for both.
         transactions.enlist(
                 enlistment,
@@ -140,17 +156,27 @@ public final class GroupCoordinatorService implements MetadataListener {
                             number.complete(confirmed);
                             var unusedResponse = written.thenAccept(Runnable::run);
                         },
-                        error -> callback.onFailure(notEnlisted(error))));
+                        error -> onNotEnlisted(commit.group(), error, fail)));
     }
 
-    /** Hides which coordinator is unavailable, or the client would look for another group coordinator. */
-    private static FlotillaError notEnlisted(FlotillaError cause) {
-        return cause.code().mayPass()
-                ? FlotillaError.notApplied(
-                                ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-                                "the group could not join the transaction: " + cause.message())
-                        .withRetryAfterMs(RETRY_AFTER_MS)
-                : cause;
+    /**
+     * Hides that the transaction coordinator is unavailable, or the client would look for another group coordinator.
+     * That keeps the client here, so this broker first confirms that it still coordinates the group (R15).
+     */
+    private void onNotEnlisted(String group, FlotillaError cause, Consumer<FlotillaError> fail) {
+        if (!cause.code().mayPass()) {
+            fail.accept(cause);
+            return;
+        }
+        FlotillaError retry = FlotillaError.notApplied(
+                        ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+                        "the group could not join the transaction: " + cause.message())
+                .withRetryAfterMs(RETRY_AFTER_MS);
+        runtime.withShard(
+                group,
+                shard -> shard.afterConfirmation(ResultCallback.of(none -> {}, fail))
+                        .onFailure(retry),
+                fail);
     }
 
     /**
