@@ -1,5 +1,7 @@
 package io.flotilla.broker.group;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.broker.group.Decision.Accepted;
 import io.flotilla.broker.group.Decision.Rejected;
 import io.flotilla.broker.group.assignor.Assignor;
@@ -282,6 +284,7 @@ final class GroupFixture {
     }
 
     static FlotillaError rejection(Decision<?> decision) {
+        assertThat(decision.result()).isInstanceOf(Rejected.class);
         return ((Rejected<?>) decision.result()).error();
     }
 

@@ -86,6 +86,18 @@ class PendingOffsetsTest {
     }
 
     @Test
+    void expiredMemberCannotCommitToTheGroupThatItLeftEmpty() {
+        long member = group.joins("a", "orders");
+        group.settle();
+        var late = new OffsetCommit(GROUP, "a", group.epoch(member), List.of(offset("orders", 0, 5)));
+
+        group.after(TimeUnit.MINUTES.toMillis(5));
+
+        assertThat(rejection(group.core().commit(late, FIRST, group.now())).code())
+                .isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
     void pendingOffsetKeepsTheGroupFromExpiring() {
         group.commits("", 0, offset("orders", 1, 2));
         commit(FIRST, 5);

@@ -18,8 +18,18 @@ class IsrChangeTest {
     }
 
     @Test
+    void r4WatermarkWaitsForAnAcceptedMemberThatTheMetadataDoesNotShowYet() {
+        var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetchedBy(3, 0).ineligible(3);
+
+        leader.outcome(ProposalOutcome.ACCEPTED).appendedUpTo(10);
+
+        assertThat(leader.fetchedBy(2, 10).highWatermark()).isZero();
+    }
+
+    @Test
     void r4IsrShrinkAdvancesTheWatermarkOnlyOnceTheMetadataShowsIt() {
         var leader = leaderWith(isr(1, 2, 3)).appendedUpTo(10).fetchedBy(2, 10).after(LAG_MS_MAX);
+        assertThat(leader.fetchedBy(2, 10).highWatermark()).isZero();
         assertThat(leader.outcome(ProposalOutcome.ACCEPTED).highWatermark()).isZero();
         assertThat(leader.metadataShows(isr(1, 2)).highWatermark()).isEqualTo(10);
     }

@@ -209,6 +209,14 @@ class LeaderStateTest {
     }
 
     @Test
+    void r3FollowerBetweenTheWatermarkAndTheEpochStartOffsetDoesNotJoin() {
+        var leader = leaderWith(isr(1, 2), 2, 20).fetchedBy(2, 10);
+
+        assertThat(leader.fetchedBy(3, 19).proposals()).isZero();
+        assertThat(leader.fetchedBy(3, 20).proposedIsr()).containsExactly(1, 2, 3);
+    }
+
+    @Test
     void r3FollowerBelowTheWatermarkDoesNotJoin() {
         var leader = leaderWith(isr(1, 2)).appendedUpTo(30).fetchedBy(2, 25);
         assertThat(leader.highWatermark()).isEqualTo(25);
@@ -221,6 +229,18 @@ class LeaderStateTest {
         var leader = leaderWith(isr(1, 2)).fetchedBy(2, 0).fetched(new ReplicaReport(3, 777, 43, 1, 0, 0));
         assertThat(leader.lastProposal().isr())
                 .containsExactly(new IsrMember(1, 100), new IsrMember(2, 102), new IsrMember(3, 777));
+    }
+
+    @Test
+    void r5RestartedFollowerDoesNotJoinOnTheOffsetOfItsPreviousIncarnation() {
+        var leader = leaderWith(isr(1, 2)).appendedUpTo(10).fetchedBy(2, offset(10));
+        leader.ineligible(3).fetchedBy(3, offset(10));
+
+        leader.eligible(3).fetched(new ReplicaReport(3, 200, 43, 1, offset(4), 0));
+        assertThat(leader.proposedIsr()).containsExactly(1, 2);
+
+        leader.fetched(new ReplicaReport(3, 200, 43, 1, offset(10), 0));
+        assertThat(leader.proposedIsr()).containsExactly(1, 2, 3);
     }
 
     @Test

@@ -138,6 +138,8 @@ class LogRecoveryTest {
         world.append(0, Batches.at(1, 2));
         world.kill();
         assertThat(world.log.durableEnd()).isEqualTo(2);
+        assertThat(world.disk.stored().size("p/00000000000000000000.log"))
+                .isEqualTo(world.log.view().sizeBytes());
         for (long seed = 0; seed < 20; seed++) {
             assertThat(world.crash(new Random(seed)).logEnd()).isEqualTo(2);
         }

@@ -104,6 +104,19 @@ class LeaderReplicaTest {
     }
 
     @Test
+    void r2DivergingFetchAtTheLeadersLogEndAcknowledgesNothing() {
+        var partition = PartitionFixture.synced().leads(1, 2);
+        var produced = partition.produce(Acks.ALL, 1);
+
+        assertThat(partition.fetchedBy(2, 1, EPOCH - 1).get().header().diverging())
+                .isNotNull();
+        partition.produce(Acks.ALL, 2);
+
+        assertThat(partition.status().highWatermark()).isZero();
+        assertThat(produced.isPending()).isTrue();
+    }
+
+    @Test
     void r2StaleEpochIsFencedAndANewerOneIsUnknown() {
         var partition = PartitionFixture.synced().leads(1, 2);
         ReplicaRequestType fetch = new ReplicaRequestType.Fetch(0, 0, -1, 0, 100);
@@ -312,6 +325,18 @@ class LeaderReplicaTest {
     }
 
     @Test
+    void r15FetchAboveANewLeadersWatermarkWaitsInsteadOfBeingOutOfRange() {
+        var partition = PartitionFixture.synced().follows(2, 3);
+        partition.receives(2, 0, TestBatches.together(TestBatches.stored(0, 3, 1), TestBatches.stored(1, 3, 2)));
+
+        var read = partition.leads(1, 3).consume(1, 1_000);
+        assertThat(read.isPending()).isTrue();
+
+        partition.fetchedBy(3, 2, 3);
+        assertThat(TestBatches.values(read.get().records().copy())).containsExactly(2L);
+    }
+
+    @Test
     void expiredFetchReturnsNoRecords() {
         var partition = PartitionFixture.synced().leads(1, 2);
         var read = partition.consume(0, 500);
@@ -379,6 +404,17 @@ class LeaderReplicaTest {
         partition.storage.checkpoint();
         assertThat(partition.storage.crash(new java.util.Random(1)).highWatermark())
                 .isEqualTo(2);
+    }
+
+    @Test
+    void r15RestartCommitsNothing() {
+        var partition = PartitionFixture.synced().leads(1, 2);
+        partition.produce(Acks.LEADER, 1, 2);
+
+        var restarted = PartitionFixture.restartedFrom(partition).leadsIn(EPOCH + 1, 1, 2);
+
+        assertThat(restarted.log().logEnd()).isEqualTo(2);
+        assertThat(restarted.status().highWatermark()).isZero();
     }
 
     @Test

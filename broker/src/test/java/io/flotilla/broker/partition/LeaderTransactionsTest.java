@@ -103,6 +103,21 @@ class LeaderTransactionsTest {
     }
 
     @Test
+    void repeatedMarkerDoesNotEndTheNextTransactionOfTheSameEpoch() {
+        var marker = new TransactionMarker(PRODUCER, 0, true, 0, 0, 1, TransactionMarker.NO_OFFSET);
+        append(0, "k=1");
+        leader.writeMarker(marker);
+        var next = leader.produceTransactional(data(PRODUCER, 0, 1, "k=2"));
+        confirm(2);
+        next.get();
+
+        leader.writeMarker(marker);
+        replicate();
+
+        assertThat(committed()).containsExactly("k=1");
+    }
+
+    @Test
     void lateMarkerOfATransactionWithoutBatchesDoesNotEndTheNextEpoch() {
         append(1, "k=2");
 

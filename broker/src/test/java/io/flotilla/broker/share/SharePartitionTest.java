@@ -22,6 +22,7 @@ class SharePartitionTest {
         Acquisition stuck = queue.acquire(1);
 
         for (int round = 0; round < 100; round++) {
+            assertThat(queue.partition.scanLimit(SharePartition.UNFINISHED_MAX)).isGreaterThanOrEqualTo(99);
             queue.scanUnordered(99);
             Acquisition next = queue.acquire(1_000);
             assertThat(next.records()).hasSize(99);
@@ -260,6 +261,18 @@ class SharePartitionTest {
     }
 
     @Test
+    void writeThatAdvancesTheNextOffsetHoldsTheRecordsBelowIt() {
+        var queue = new ShareFixture();
+        queue.scanUnordered(2);
+
+        queue.write(queue.partition.takeWrites().get(0));
+        queue.failOver();
+
+        assertThat(queue.partition.nextOffset()).isEqualTo(2);
+        assertThat(offsets(queue.acquire(10))).containsExactly(0L, 1L);
+    }
+
+    @Test
     void failoverBetweenTheWritesOfALargeChangeLosesNoRecord() {
         var queue = new ShareFixture();
         List<ScannedRecord> sparse = LongStream.range(0, 700)
@@ -274,6 +287,23 @@ class SharePartitionTest {
 
         assertThat(writes).hasSize(2);
         assertThat(queue.acquire(1_000).records()).hasSize(700);
+    }
+
+    @Test
+    void lateWriteOfAFormerLeaderDoesNotUndoAnAccept() {
+        var queue = new ShareFixture();
+        queue.scanUnordered(1);
+        queue.commit();
+        queue.ack(queue.acquire(1), 0, LockAction.RELEASE);
+        WriteShareState.Builder late = queue.partition.takeWrites().get(0);
+        queue.failOver();
+        queue.ack(queue.acquire(1), 0, LockAction.ACCEPT);
+        queue.commit();
+
+        queue.write(late);
+        queue.failOver();
+
+        assertThat(queue.partition.startOffset()).isOne();
     }
 
     @Test

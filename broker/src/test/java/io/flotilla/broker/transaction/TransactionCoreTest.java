@@ -50,6 +50,7 @@ class TransactionCoreTest {
         failOver();
 
         assertThat(second).isEqualTo(new ProducerIdAndEpoch(first.id(), 1));
+        assertThat(markers).containsKey(ID);
         assertThat(markers.get(ID).transaction().participants()).isEqualTo(ORDERS);
         assertThat(end(first, true, true).value()).isEqualTo(second);
         assertThat(end(first, true, false).value()).isEqualTo(second);
@@ -125,6 +126,15 @@ class TransactionCoreTest {
         assertRejected(enlist(zombie, ORDERS), ErrorCode.PRODUCER_FENCED);
         assertRejected(end(zombie, true, true), ErrorCode.PRODUCER_FENCED);
         assertRejected(core.init(ID, TIMEOUT_MS, zombie, spareId++, now()), ErrorCode.PRODUCER_FENCED);
+    }
+
+    @Test
+    void lowerLockTokenIsFencedEvenAfterAFailover() {
+        apply(core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, 8, spareId++, now()));
+        failOver();
+
+        assertRejected(
+                core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, 7, spareId++, now()), ErrorCode.PRODUCER_FENCED);
     }
 
     @Test

@@ -42,6 +42,10 @@ public final class RuntimeFixture {
         return this;
     }
 
+    public RuntimeFixture atFeatureLevel(int level) {
+        return apply(Cluster.change(image, new MetadataRecord.FeatureLevelSet(level)));
+    }
+
     /** Starts the next leader epoch. If broker 1 leads it, a new shard loads the same log. */
     public RuntimeFixture elect(int leader) {
         leaderEpoch++;

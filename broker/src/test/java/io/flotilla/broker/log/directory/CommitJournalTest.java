@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -214,6 +215,19 @@ class CommitJournalTest {
         restart();
 
         assertThat(log.logEnd()).isEqualTo(2);
+    }
+
+    @Test
+    void aCommitSurvivesAPowerLoss() {
+        for (int seed = 0; seed < 20; seed++) {
+            commit(log);
+            long committed = log.durableEnd();
+
+            disk.crash(new Random(seed));
+            restart();
+
+            assertThat(log.logEnd()).as("seed %d", seed).isEqualTo(committed);
+        }
     }
 
     @Test

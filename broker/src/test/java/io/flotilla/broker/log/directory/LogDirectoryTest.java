@@ -379,6 +379,19 @@ class LogDirectoryTest {
     }
 
     @Test
+    void aFailedSyncCountsEvenIfARetryWouldSucceed() {
+        var directory = open();
+        var log = logWithOneBatch(directory, FIRST);
+        log.appendAsLeader(Batches.at(4), 0, 10);
+        disk.failNextSync();
+
+        directory.flusher().submit(log.beginSync(), log::completeSync);
+
+        assertThat(log.durableEnd()).isEqualTo(3);
+        assertThat(directory.health().isOffline()).isTrue();
+    }
+
+    @Test
     void aFailedSyncTakesTheWholeDirectoryOfflineAndIsNeverRetried() {
         var directory = open();
         var log = logWithOneBatch(directory, FIRST);

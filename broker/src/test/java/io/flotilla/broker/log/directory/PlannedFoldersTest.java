@@ -96,6 +96,18 @@ class PlannedFoldersTest {
 
     /** Each log fsyncs its file and its folder; all share the fsyncs of the directory and the recovery points. */
     @Test
+    void firstSyncStoresTheEntriesOfTheFolderAndOfTheSegment() {
+        var directory = open();
+        var log = make(directory, LOG);
+        append(log);
+
+        sync(directory, log);
+
+        assertThat(disk.stored().names("")).contains(folder(LOG));
+        assertThat(disk.stored().names(folder(LOG))).contains("00000000000000000000.log");
+    }
+
+    @Test
     void firstAppendsThatAreSyncedTogetherShareTheSyncOfTheDirectory() {
         var directory = open();
         int logs = 8;

@@ -1,0 +1,119 @@
+package io.flotilla.broker.coordinator.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
+import io.flotilla.broker.kv.KvSettings;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.proto.internal.v1.AcquireLock;
+import io.flotilla.proto.internal.v1.KvRequest;
+import io.flotilla.proto.internal.v1.KvResponse;
+import io.flotilla.proto.internal.v1.PollChanges;
+import io.flotilla.proto.v1.DescribeStoreRequest;
+import io.flotilla.proto.v1.GetRequest;
+import io.flotilla.proto.v1.GrantLeaseRequest;
+import io.flotilla.proto.v1.KeepAliveRequest;
+import io.flotilla.proto.v1.KeyOperation;
+import io.flotilla.proto.v1.LockRequest;
+import io.flotilla.proto.v1.PutRequest;
+import io.flotilla.proto.v1.TxnRequest;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class KvCoordinatorServiceTest {
+    private static final int WAIT_MS = 5_000;
+
+    private final RuntimeFixture broker = new RuntimeFixture(KvCoordinatorService.TOPIC);
+    private final KvCoordinatorService store =
+            new KvCoordinatorService(broker.ports(), new KvSettings(1 << 20, 1 << 20), Authorizer.DISABLED);
+
+    KvCoordinatorServiceTest() {
+        broker.listen(store).atFeatureLevel(FeatureRange.KV).elect(1);
+    }
+
+    @Test
+    void getWaitsUntilTheLeadershipIsConfirmed() {
+        assertWaitsForConfirmation(request().setGet(GetRequest.newBuilder().setKey("/a")));
+    }
+
+    @Test
+    void renewalWaitsUntilTheLeadershipIsConfirmed() {
+        assertWaitsForConfirmation(
+                request().setKeepAlive(KeepAliveRequest.newBuilder().setLease(grant(9_000))));
+    }
+
+    @Test
+    void waiterWhoseLeaseExpiresDoesNotGetTheLock() {
+        assertThat(result(lock(grant(9_000))).getLock().getHeld()).isTrue();
+        var waiter = lock(grant(1_000));
+        assertThat(waiter).isNotDone();
+
+        broker.advanceMs(2_000);
+
+        assertThat(waiter).isCompletedExceptionally();
+        assertThatThrownBy(waiter::join).hasMessageContaining("LEASE_NOT_FOUND");
+    }
+
+    @Test
+    void waitingPollReturnsTheChangeThatWokeIt() {
+        long before = put("/other");
+        var poll = send(request()
+                .setWaitMs(WAIT_MS)
+                .setPoll(PollChanges.newBuilder().setKey("/a").setAfterRevision(before)));
+        assertThat(poll).isNotDone();
+
+        put("/a");
+
+        assertThat(result(poll).getPoll().getEventsList()).hasSize(1);
+    }
+
+    private void assertWaitsForConfirmation(KvRequest.Builder request) {
+        broker.log.holdConfirmations();
+        var response = send(request);
+        assertThat(response).isNotDone();
+
+        broker.log.confirm();
+        broker.runLoop();
+        assertThat(response).isCompleted();
+    }
+
+    private long put(String key) {
+        long known = result(send(request().setDescribe(DescribeStoreRequest.getDefaultInstance())))
+                .getDescribe()
+                .getRevision();
+        var put = KeyOperation.newBuilder().setPut(PutRequest.newBuilder().setKey(key));
+        var txn = TxnRequest.newBuilder()
+                .setRequestId(key)
+                .setKnownRevision(known)
+                .addOperations(put);
+        return result(send(request().setTxn(txn))).getTxn().getRevision();
+    }
+
+    private long grant(int ttlMs) {
+        var granted = send(request().setGrant(GrantLeaseRequest.newBuilder().setTtlMs(ttlMs)));
+        return result(granted).getGrant().getLease();
+    }
+
+    private CompletableFuture<KvResponse> lock(long lease) {
+        var lock = LockRequest.newBuilder().setName("/lock").setLease(lease).setRequestId("r" + lease);
+        return send(
+                request().setWaitMs(WAIT_MS).setLock(AcquireLock.newBuilder().setRequest(lock)));
+    }
+
+    private static KvRequest.Builder request() {
+        return KvRequest.newBuilder().setPrincipal("User:alice");
+    }
+
+    private CompletableFuture<KvResponse> send(KvRequest.Builder request) {
+        var response = store.handle(request.build());
+        broker.runLoop();
+        return response;
+    }
+
+    private static KvResponse result(CompletableFuture<KvResponse> response) {
+        assertThat(response).isDone();
+        return response.join();
+    }
+}

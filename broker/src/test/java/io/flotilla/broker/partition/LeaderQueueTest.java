@@ -1,0 +1,178 @@
+package io.flotilla.broker.partition;
+
+import static io.flotilla.broker.metadata.Cluster.ORDERS_0;
+import static io.flotilla.broker.partition.PartitionFixture.EPOCH;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.group.GroupQuota;
+import io.flotilla.broker.log.TransactionalBatches;
+import io.flotilla.broker.log.segment.LogReaders;
+import io.flotilla.broker.metadata.Cluster;
+import io.flotilla.broker.metadata.SimulatedLoop;
+import io.flotilla.broker.partition.request.Acks;
+import io.flotilla.broker.queue.AcquireResult;
+import io.flotilla.broker.queue.SharePartitionManager;
+import io.flotilla.broker.queue.SharePorts;
+import io.flotilla.broker.queue.ShareQuota;
+import io.flotilla.broker.share.AcquireParams;
+import io.flotilla.broker.share.Acquisition;
+import io.flotilla.broker.share.LockAck;
+import io.flotilla.broker.share.LockAction;
+import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** A leader's side of a share group. The test decides when the coordinator and the dead-letter topic respond. */
+class LeaderQueueTest {
+    private static final String GROUP = "workers";
+    private static final int LOCK_MS = 20_000;
+
+    private final PartitionFixture leader = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+    private final SimulatedLoop loop = new SimulatedLoop();
+    private final ShareGroups groups = new ShareGroups(GroupQuota.unlimited(), group -> false);
+    private final CompletableFuture<Void> deadLetterAck = new CompletableFuture<>();
+    private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
+    private MetadataImage image = Cluster.change(Cluster.threeBrokers(), Cluster.orders(Cluster.led(1, EPOCH, 0)))
+            .after()
+            .withFeatureLevel(FeatureRange.SHARE_GROUPS);
+    private final SharePartitionManager queues = new SharePartitionManager(
+            new SharePorts(
+                    1,
+                    loop,
+                    () -> image,
+                    id -> Optional.of(leader.partition),
+                    new LogReaders(Runnable::run, loop),
+                    this::coordinate,
+                    (group, topic, entries) -> deadLetterAck,
+                    new ShareQuota(1 << 20)),
+            List.of(loop));
+
+    LeaderQueueTest() {
+        groups.loaded(image);
+    }
+
+    @Test
+    void acceptIsConfirmedOnlyOnceItIsCommitted() {
+        produce();
+        Acquisition lock = locked(receive());
+        commit = new CompletableFuture<>();
+
+        var accepted = acknowledge(lock, LockAction.ACCEPT);
+        assertThat(accepted).isNotDone();
+
+        commit.complete(null);
+        assertThat(settled(accepted)).isCompletedWithValue(Optional.empty());
+    }
+
+    @Test
+    void orderedRecordIsDeliveredOnlyOnceItsLockIsCommitted() {
+        configure("share.ordering", "key");
+        produce();
+        commit = new CompletableFuture<>();
+
+        var received = receive();
+        assertThat(received).isNotDone();
+
+        commit.complete(null);
+        assertThat(locked(received).records()).hasSize(1);
+    }
+
+    @Test
+    void rejectedRecordIsFinishedOnlyOnceItsDeadLetterIsAcknowledged() {
+        configure("errors.deadletterqueue.topic.name", "failed");
+        produce();
+
+        assertThat(acknowledge(locked(receive()), LockAction.REJECT)).isCompletedWithValue(Optional.empty());
+        assertThat(startOffset()).isCompletedWithValue(0L);
+
+        deadLetterAck.complete(null);
+        assertThat(startOffset()).isCompletedWithValue(1L);
+    }
+
+    @Test
+    void expiredLockWakesAWaitingWorker() {
+        produce();
+        locked(receive());
+        var waiting = receive();
+        assertThat(waiting).isNotDone();
+
+        loop.pass(LOCK_MS + 5_000);
+
+        assertThat(locked(waiting).records()).hasSize(1);
+    }
+
+    @Test
+    void abortedRecordIsNotDelivered() {
+        configure("share.isolation.level", "read_committed");
+        leader.produceTransactional(TransactionalBatches.data(5, 0, 0, "k=aborted"));
+        leader.transactions.enlists.remove().callback().onResult(1L);
+        leader.settle().writeMarker(TransactionalBatches.marker(5, 0, false));
+        produce();
+
+        assertThat(locked(receive()).records())
+                .extracting(Acquisition.Delivery::offset)
+                .containsExactly(2L);
+    }
+
+    private void configure(String name, String value) {
+        image = Cluster.change(image, new MetadataRecord.GroupConfigsSet(GROUP, Map.of(name, value)))
+                .after();
+    }
+
+    private void produce() {
+        byte[] key = {1};
+        leader.produce(
+                        Acks.ALL,
+                        new RecordBatchBuilder(Codec.NONE, 0).add(0, key, key).build())
+                .get();
+    }
+
+    private CompletableFuture<AcquireResult> receive() {
+        var params = new AcquireParams(null, 10, 1 << 20, LOCK_MS, false);
+        return settled(queues.acquire(GROUP, List.of(ORDERS_0), params, 2 * LOCK_MS));
+    }
+
+    private Acquisition locked(CompletableFuture<AcquireResult> received) {
+        assertThat(settled(received)).isDone();
+        assertThat(received.join().errors()).isEmpty();
+        return received.join().locked().acquisition();
+    }
+
+    private CompletableFuture<Optional<FlotillaError>> acknowledge(Acquisition lock, LockAction action) {
+        var ack = new LockAck(lock.records().get(0).offset(), lock.lockId(), action);
+        return settled(queues.update(GROUP, ORDERS_0, (state, now) -> state.acknowledge(ack, now)));
+    }
+
+    private CompletableFuture<Long> startOffset() {
+        return settled(queues.update(GROUP, ORDERS_0, (state, now) -> state.startOffset()));
+    }
+
+    private CompletableFuture<ShareResponse> coordinate(ShareRequest.Builder request) {
+        var response = ShareResponse.newBuilder();
+        if (request.hasLoad()) {
+            response.setLoaded(groups.load(GROUP, request.getLoad()).value());
+            return CompletableFuture.completedFuture(response.build());
+        }
+        response.setWritten(groups.write(GROUP, request.getWrite()).value());
+        return commit.thenApply(committed -> response.build());
+    }
+
+    /** Runs the share group's loop and the partition's until both are idle. */
+    private <T> CompletableFuture<T> settled(CompletableFuture<T> response) {
+        do {
+            loop.run();
+        } while (leader.loop.runOne() > 0);
+        return response;
+    }
+}
