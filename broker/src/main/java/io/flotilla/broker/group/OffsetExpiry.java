@@ -57,9 +57,12 @@ final class OffsetExpiry {
         }
     }
 
-    /** Deletes the offsets committed at or before {@code untilMs}, if the group has been empty since then. */
+    /**
+     * Deletes the offsets committed at or before {@code untilMs}, if the group has been empty since then. As in Kafka,
+     * a group without offsets does not wait for that.
+     */
     private static void expire(Group group, long untilMs, DecisionBuilder builder) {
-        if (group.emptySinceMs() > untilMs) {
+        if (!group.offsets().isEmpty() && group.emptySinceMs() > untilMs) {
             return;
         }
         List<PartitionId> expired = new ArrayList<>();

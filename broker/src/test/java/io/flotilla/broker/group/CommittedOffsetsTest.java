@@ -284,4 +284,12 @@ class CommittedOffsetsTest {
                 .isEmpty();
         assertThat(group.after(2 * WEEK_MS).committed("orders", 0)).isEqualTo(-1);
     }
+
+    @Test
+    void emptyGroupWithoutOffsetsIsDeletedAtTheNextCheck() {
+        group.leaves("a", joined(), false).after(GroupSettings.defaults().offsetsRetentionCheckIntervalMs());
+
+        assertThat(listed(Set.of())).isEmpty();
+        assertThat(group.failOver().core().snapshot()).isEmpty();
+    }
 }
