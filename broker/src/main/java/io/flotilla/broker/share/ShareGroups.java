@@ -74,7 +74,10 @@ public final class ShareGroups {
         return topicsChanged(metadata);
     }
 
-    /** Deletes the state of deleted topics. */
+    /**
+     * Deletes the state of deleted topics. Their groups stay, as in Kafka, until half of the broker's group quota is in
+     * use.
+     */
     public List<CoordinatorRecord> topicsChanged(MetadataImage metadata) {
         image = metadata;
         forEachPartition((group, id) -> {
@@ -82,7 +85,22 @@ public final class ShareGroups {
                 replace(group, id, null);
             }
         });
+        if (quota.groups().used() > quota.groups().limit() / 2) {
+            groupIds().stream().filter(this::isUnused).forEach(group -> {
+                members.onDeleted(group);
+                store.writeGroup(group, false);
+            });
+        }
         return store.takeWritten();
+    }
+
+    /** Whether only the group's name is left, so that deleting it loses nothing. */
+    private boolean isUnused(String group) {
+        return Objects.requireNonNull(store.groups.get(group)).isEmpty()
+                && memberCount(group) == 0
+                && redrivePositions(group).stream()
+                        .allMatch(position ->
+                                image.topics().partition(partitionId(position)).isEmpty());
     }
 
     private void forEachPartition(BiConsumer<String, PartitionId> action) {

@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class ShareGroupsTest {
@@ -123,5 +126,25 @@ class ShareGroupsTest {
         queue.groups.topicsChanged(queue.image.withTopics(TopicsImage.EMPTY));
 
         assertThat(queue.quota.offsetBytes().used()).isZero();
+    }
+
+    @Test
+    void groupsOfDeletedTopicsNeverFillTheQuota() {
+        for (int i = 0; i < 3 * queue.quota.groups().limit(); i++) {
+            var topic = new TopicId(new UUID(2, i));
+            var state = queue.image.topics().partition(ShareFixture.PARTITION).orElseThrow();
+            queue.groups.topicsChanged(queue.image.withTopics(queue.image
+                    .topics()
+                    .with(TopicImage.empty("temporary", topic).withPartition(0, state))));
+
+            assertThat(queue.append(queue.groups.reset("temporary-" + i, Map.of(new PartitionId(topic, 0), 0L)))
+                            .error())
+                    .isNull();
+            queue.log.addAll(queue.groups.topicsChanged(queue.image));
+        }
+        var kept = queue.groups.groupIds();
+        queue.failOver();
+
+        assertThat(queue.groups.groupIds()).isEqualTo(kept).contains(GROUP);
     }
 }
