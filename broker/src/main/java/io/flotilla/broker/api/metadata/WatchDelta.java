@@ -30,6 +30,7 @@ final class WatchDelta {
     private final MetadataImage after;
     private final long previousRevision;
     private final boolean changesAcls;
+    private final int records;
     private final Set<Integer> brokers = new LinkedHashSet<>();
     private final Set<TopicId> topics = new LinkedHashSet<>();
     private final Map<TopicId, String> removedTopics = new LinkedHashMap<>();
@@ -37,6 +38,7 @@ final class WatchDelta {
     private WatchDelta(MetadataChange change, MetadataDelta delta) {
         this.after = change.after();
         this.previousRevision = change.before().revision();
+        this.records = delta.records().size();
         this.changesAcls = delta.records().stream().anyMatch(AclSet.class::isInstance);
         if (change.changesTopicDefaults()) {
             topics.addAll(after.topics().byId().keySet());
@@ -76,6 +78,11 @@ final class WatchDelta {
     /** An ACL change can show or hide any topic, so watchers get a snapshot instead of this delta. */
     boolean changesAcls() {
         return changesAcls;
+    }
+
+    /** About how many objects this delta's image does not share with the previous one. */
+    int weight() {
+        return Math.max(records, topics.size());
     }
 
     long revision() {

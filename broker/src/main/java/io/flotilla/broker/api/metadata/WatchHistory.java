@@ -8,9 +8,13 @@ import java.util.TreeMap;
 
 /** Recent metadata deltas, from which watchers resume. Metadata loop only. */
 final class WatchHistory {
+    /** A few MiB. Each delta keeps its image in memory, with every partition state that was replaced since. */
+    private static final int WEIGHT_MAX = 10_000;
+
     private final int stepsMax;
     private final NavigableMap<Long, WatchDelta> byPrevious = new TreeMap<>();
     private MetadataImage image = MetadataImage.EMPTY;
+    private long weight;
 
     WatchHistory(int stepsMax) {
         this.stepsMax = stepsMax;
@@ -18,9 +22,16 @@ final class WatchHistory {
 
     void add(MetadataChange change) {
         image = change.after();
-        WatchDelta.of(change).ifPresentOrElse(step -> byPrevious.put(step.previousRevision(), step), byPrevious::clear);
-        while (byPrevious.size() > stepsMax) {
-            byPrevious.pollFirstEntry();
+        WatchDelta step = WatchDelta.of(change).orElse(null);
+        if (step == null) {
+            byPrevious.clear();
+            weight = 0;
+            return;
+        }
+        byPrevious.put(step.previousRevision(), step);
+        weight += step.weight();
+        while (byPrevious.size() > stepsMax || (weight > WEIGHT_MAX && byPrevious.size() > 1)) {
+            weight -= byPrevious.pollFirstEntry().getValue().weight();
         }
     }
 

@@ -24,6 +24,7 @@ public final class WatchManager implements MetadataListener {
     private final WatchHistory history = new WatchHistory(STEPS_MAX);
     private final Set<Watcher> watchers = new LinkedHashSet<>();
     private volatile int count;
+    private boolean idleScheduled;
 
     /**
      * @param loop the metadata follower's loop
@@ -71,7 +72,8 @@ public final class WatchManager implements MetadataListener {
                     .withRetryAfterMs(RETRY_AFTER_MS));
             return;
         }
-        if (watchers.isEmpty()) {
+        if (!idleScheduled) {
+            idleScheduled = true;
             loop.after(IDLE_NANOS, this::idle);
         }
         watchers.add(watcher);
@@ -85,7 +87,8 @@ public final class WatchManager implements MetadataListener {
 
     private void idle() {
         watchers.forEach(watcher -> watcher.idle(history, controllerId.getAsInt()));
-        if (!watchers.isEmpty()) {
+        idleScheduled = !watchers.isEmpty();
+        if (idleScheduled) {
             loop.after(IDLE_NANOS, this::idle);
         }
     }
