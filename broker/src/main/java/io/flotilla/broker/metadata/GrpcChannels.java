@@ -6,7 +6,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -16,8 +16,11 @@ import java.util.function.Function;
  * next attempt by a second or more. Thread-safe; its creator closes it.
  */
 public final class GrpcChannels implements AutoCloseable {
+    /** The most recently used channels are kept even without a connection: their calls may be about to start. */
+    private static final int RECENT_CHANNELS = 32;
+
     private final Function<Endpoint, ManagedChannel> factory;
-    private final Map<Endpoint, ManagedChannel> channels = new HashMap<>();
+    private final Map<Endpoint, ManagedChannel> channels = new LinkedHashMap<>(16, 0.75f, true);
     private boolean closed;
 
     /** @param factory opens a channel without blocking; an in-process one for a node in this process */
@@ -27,7 +30,25 @@ public final class GrpcChannels implements AutoCloseable {
 
     /** The channel to an endpoint; after {@link #close} one on which every call fails. */
     public synchronized ManagedChannel to(Endpoint endpoint) {
-        return closed ? factory.apply(endpoint).shutdownNow() : channels.computeIfAbsent(endpoint, factory);
+        if (closed) {
+            return factory.apply(endpoint).shutdownNow();
+        } else if (!channels.containsKey(endpoint)) {
+            closeUnused();
+        }
+        return channels.computeIfAbsent(endpoint, factory);
+    }
+
+    /** Nothing else removes the channel of a node that has left or changed its address. */
+    private void closeUnused() {
+        var oldestFirst = channels.values().iterator();
+        for (int older = channels.size() - RECENT_CHANNELS; older > 0; older--) {
+            ManagedChannel channel = oldestFirst.next();
+            ConnectivityState state = channel.getState(false);
+            if (state == ConnectivityState.IDLE || state == ConnectivityState.TRANSIENT_FAILURE) {
+                oldestFirst.remove();
+                channel.shutdown();
+            }
+        }
     }
 
     /** Discards the channel if the call failed in the transport. Calls in flight may still complete. */
