@@ -1,6 +1,5 @@
 package io.flotilla.broker.security;
 
-import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
 import com.google.common.io.BaseEncoding;
@@ -18,7 +17,6 @@ import java.security.cert.X509Certificate;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -42,7 +40,6 @@ public final class Authenticator {
     static final int PENDING_PER_ADDRESS_MAX = 100;
 
     private static final long FAILURE_NANOS = 1_000_000_000L;
-    private static final int ADDRESSES_MAX = 100_000;
 
     private final Settings settings;
     private final Supplier<Optional<MetadataImage>> metadata;
@@ -51,10 +48,7 @@ public final class Authenticator {
     private final Executor workers;
     private final Clock clock;
     private final Multiset<String> pending = ConcurrentHashMultiset.create();
-    private final Map<String, TokenBucket> failures = CacheBuilder.newBuilder()
-            .maximumSize(ADDRESSES_MAX)
-            .<String, TokenBucket>build()
-            .asMap();
+    private final TokenBuckets<String> failures;
     private volatile @Nullable ScramDecoys decoys;
 
     /**
@@ -85,6 +79,7 @@ public final class Authenticator {
         this.tokens = tokens;
         this.workers = workers;
         this.clock = clock;
+        this.failures = new TokenBuckets<>((FAILURES_BURST - 1) * FAILURE_NANOS, clock.nanos());
     }
 
     public List<String> mechanisms() {
@@ -205,8 +200,7 @@ public final class Authenticator {
     }
 
     private <T> T evaluate(String host, Supplier<T> check) {
-        TokenBucket failed = failures.get(host);
-        if (failed != null && failed.delayNanos(clock.nanos()) > 0) {
+        if (failures.delayNanos(host, clock.nanos()) > 0) {
             throw audited(
                     host,
                     FlotillaError.notApplied(
@@ -220,8 +214,7 @@ public final class Authenticator {
         try {
             return check.get();
         } catch (FlotillaException e) {
-            failures.computeIfAbsent(host, any -> new TokenBucket((FAILURES_BURST - 1) * FAILURE_NANOS, clock.nanos()))
-                    .spend(FAILURE_NANOS, clock.nanos());
+            failures.spend(host, FAILURE_NANOS, clock.nanos());
             throw audited(host, e.error());
         }
     }

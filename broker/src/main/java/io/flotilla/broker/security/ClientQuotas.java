@@ -1,7 +1,6 @@
 package io.flotilla.broker.security;
 
 import com.google.common.base.Ascii;
-import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import io.flotilla.model.call.CallContext;
@@ -21,14 +20,10 @@ import java.util.function.Supplier;
 /** Enforces the byte rates and connection counts of users and client ids on one broker. Thread-safe. */
 public final class ClientQuotas {
     private static final long SECOND_NANOS = 1_000_000_000L;
-    private static final int BUCKETS_MAX = 100_000;
 
     private final Supplier<Optional<MetadataImage>> metadata;
     private final Clock clock;
-    private final Map<Quota, TokenBucket> buckets = CacheBuilder.newBuilder()
-            .maximumSize(BUCKETS_MAX)
-            .<Quota, TokenBucket>build()
-            .asMap();
+    private final TokenBuckets<Quota> buckets;
     private final Multiset<QuotaKey> connections = HashMultiset.create();
     private final LongAdder throttled = new LongAdder();
 
@@ -38,6 +33,7 @@ public final class ClientQuotas {
     public ClientQuotas(Supplier<Optional<MetadataImage>> metadata, Clock clock) {
         this.metadata = metadata;
         this.clock = clock;
+        this.buckets = new TokenBuckets<>(SECOND_NANOS, clock.nanos());
     }
 
     /** The most specific quota, in Kafka's order: the user's, the default user's, then the client id's alone. */
@@ -71,9 +67,10 @@ public final class ClientQuotas {
             return 0;
         }
         long nowNanos = clock.nanos();
-        TokenBucket bucket = buckets.computeIfAbsent(quota.get(), any -> new TokenBucket(SECOND_NANOS, nowNanos));
-        bucket.spend(bytes * SECOND_NANOS / quota.get().limit(), nowNanos);
-        long delayNanos = bucket.delayNanos(nowNanos);
+        if (bytes != 0) {
+            buckets.spend(quota.get(), bytes * SECOND_NANOS / quota.get().limit(), nowNanos);
+        }
+        long delayNanos = buckets.delayNanos(quota.get(), nowNanos);
         if (delayNanos > 0 && bytes > 0) {
             throttled.increment();
         }

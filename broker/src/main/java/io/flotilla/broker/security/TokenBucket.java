@@ -16,6 +16,10 @@ final class TokenBucket {
         paidAtNanos = nowNanos + Math.max(paidAtNanos - nowNanos, -burstNanos) + costNanos;
     }
 
+    synchronized boolean isFull(long nowNanos) {
+        return nowNanos - paidAtNanos >= burstNanos;
+    }
+
     /** The time until the balance is no longer negative; 0 if it is not. */
     synchronized long delayNanos(long nowNanos) {
         return Math.max(0, paidAtNanos - nowNanos);

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.security.QuotaKey;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,25 @@ class ClientQuotasTest {
         quotas.disconnect(quota.key());
         quotas.connect(quota);
         assertThat(quotas.throttled()).isEqualTo(1);
+    }
+
+    @Test
+    void clientIdIsForgottenOnceItOwesNothing() {
+        set("", QuotaKey.DEFAULT, PRODUCER_BYTE_RATE, 1_000);
+        quotas.record(ALICE, PRODUCER_BYTE_RATE, 100_000);
+        WeakReference<String> gone = produceAsNewClient();
+        node.nowNanos += 10 * SECOND_NANOS;
+        produceAsNewClient();
+        System.gc();
+
+        assertThat(gone.get()).isNull();
+        assertThat(quotas.delayNanos(ALICE, PRODUCER_BYTE_RATE)).isEqualTo(89 * SECOND_NANOS);
+    }
+
+    private WeakReference<String> produceAsNewClient() {
+        String clientId = "client-" + node.nowNanos;
+        quotas.record(caller("bob", clientId, HOST), PRODUCER_BYTE_RATE, 2_000);
+        return new WeakReference<>(clientId);
     }
 
     private void set(String user, String clientId, QuotaKey.Type type, long limit) {
