@@ -149,6 +149,12 @@ final class AckWindow {
         return progressNanos;
     }
 
+    /** The topic must have no unacknowledged records. */
+    void forget(String topic) {
+        partitions.keySet().removeIf(partition -> partition.topic().equals(topic));
+        updateCharge();
+    }
+
     void close() {
         unacked.clear();
         partitions.clear();

@@ -18,6 +18,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.v1.AssignedPartitions;
 import io.flotilla.proto.v1.ConsumeAssignment;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class GatewayMember implements RecordFeed.Listener {
     private static final int OFFSETS_PER_REQUEST_MAX = 10_000;
+
+    /** A client may still repeat an acknowledgement for this many deleted topics. */
+    private static final int DELETED_TOPICS_MAX = 16;
 
     /** Each commit is a replicated fsync, so a busy member collects acknowledgements for this long. */
     static final long COMMIT_INTERVAL_MS = 50;
@@ -52,8 +56,8 @@ final class GatewayMember implements RecordFeed.Listener {
     private final Map<GroupPartition, PartitionPosition> owned = new TreeMap<>();
     private final Set<GroupPartition> revoking = new TreeSet<>();
 
-    /** Every topic that was ever assigned: the feed keeps following them. */
-    private final Set<String> topics = new TreeSet<>();
+    /** The topics that the feed follows, in the order of their first assignment. */
+    private final Set<String> topics = new LinkedHashSet<>();
 
     /** Acknowledged offsets, until their commit has succeeded. */
     private final Map<GroupPartition, Committed> uncommitted = new LinkedHashMap<>();
@@ -167,6 +171,7 @@ final class GatewayMember implements RecordFeed.Listener {
                 .filter(partition -> !owned.containsKey(partition))
                 .toList();
         added.forEach(partition -> topics.add(partition.name().topic()));
+        forgetDeletedTopics(target);
         session.reserveState(target.size(), topics);
         for (int from = 0; from < added.size(); from += OFFSETS_PER_REQUEST_MAX) {
             start(added.subList(from, Math.min(added.size(), from + OFFSETS_PER_REQUEST_MAX)));
@@ -176,6 +181,20 @@ final class GatewayMember implements RecordFeed.Listener {
         }
         followedRevision = snapshot.revision();
         group.membership().own(LIFE, followedRevision, owned.keySet());
+    }
+
+    /** A pattern subscription can outlive any number of topics. */
+    private void forgetDeletedTopics(Set<GroupPartition> target) {
+        Set<String> unassigned = new LinkedHashSet<>(topics);
+        target.forEach(partition -> unassigned.remove(partition.name().topic()));
+        List<String> deleted = unassigned.stream()
+                .filter(topic -> session.currentTopic(topic).isEmpty())
+                .toList();
+        for (String topic : deleted.subList(0, Math.max(0, deleted.size() - DELETED_TOPICS_MAX))) {
+            topics.remove(topic);
+            feed.forget(topic);
+            window.forget(topic);
+        }
     }
 
     private void start(List<GroupPartition> partitions) {

@@ -52,6 +52,7 @@ final class RecordFeed {
     private final OffsetLookup uncommittedLookup;
     private final FetchBuffer events = new FetchBuffer();
     private final Fetcher fetcher;
+    private final MetadataFollower metadata;
     private final Map<PartitionName, Assigned> assigned = new LinkedHashMap<>();
     private final ArrayDeque<FetchedBatches> buffered = new ArrayDeque<>();
     private long bufferedBytes;
@@ -105,7 +106,7 @@ final class RecordFeed {
         this.wake = () -> loop.execute(() -> {});
         this.listener = listener;
         RandomGenerator random = context.newRandom();
-        MetadataFollower metadata = new MetadataFollower(
+        this.metadata = new MetadataFollower(
                 context.transports().watch(caller, loop), List.of(context.self()), Limits.RETRY_BACKOFF, random);
         FetchTransport direct = context.transports().fetch(caller, loop, readCommitted);
         this.transport = new BudgetedFetchTransport(direct, memory, context.clock(), wake, this::takeEvents);
@@ -155,6 +156,11 @@ final class RecordFeed {
                     .forEach(this::release);
             buffered.removeIf(batches -> batches.partition() == partition);
         }
+    }
+
+    /** Stops following the metadata of a topic that has no partition in the feed. */
+    void forget(String topic) {
+        metadata.unfollow(topic);
     }
 
     /** Takes the records for one response, which the caller must send before it returns to the loop. */

@@ -48,6 +48,7 @@ final class ConsumeFixture extends ManualLoop implements Transports {
     final FakeLeader leader = new FakeLeader(this);
     final FakeCoordinator coordinator = new FakeCoordinator();
     long peakBytes;
+    List<String> watchedTopics = List.of();
 
     private final ConsumeApi api;
     private final List<StreamSession> sessions = new ArrayList<>();
@@ -174,6 +175,7 @@ final class ConsumeFixture extends ManualLoop implements Transports {
         return new WatchTransport() {
             @Override
             public Watch open(Endpoint broker, Request request, Listener listener) {
+                watchedTopics = List.copyOf(request.topics());
                 loop.execute(() -> listener.updated(snapshot));
                 return () -> {};
             }

@@ -34,10 +34,13 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     record Commit(Map<GroupPartition, Committed> offsets, ResponseListener<CommitErrors> listener) {}
 
     void assign(int... partitions) {
+        assign(ConsumeFixture.TOPIC, partitions);
+    }
+
+    void assign(String topic, int... partitions) {
         TreeSet<GroupPartition> target = new TreeSet<>();
         for (int partition : partitions) {
-            target.add(new GroupPartition(
-                    new PartitionName(ConsumeFixture.TOPIC, partition), Optional.of(ConsumeFixture.TOPIC_ID)));
+            target.add(new GroupPartition(new PartitionName(topic, partition), Optional.of(ConsumeFixture.TOPIC_ID)));
         }
         toMember(listener -> listener.assigned(new Assignment(1, target, 3_000, 45_000, false)));
     }

@@ -257,6 +257,21 @@ class GroupSessionTest {
         assertThat(sink.status).startsWith("COORDINATOR_NOT_AVAILABLE");
     }
 
+    @Test
+    void aStreamForgetsDeletedTopics() {
+        join(subscribe);
+        long halfwayBytes = 0;
+        for (int day = 1; day <= 100; day++) {
+            coordinator.assign("orders-" + day, 0);
+            gateway.pass(10);
+            halfwayBytes = day == 50 ? gateway.budget.usedBytes() : halfwayBytes;
+        }
+
+        assertThat(sink.status).isEqualTo("open");
+        assertThat(gateway.budget.usedBytes()).isLessThanOrEqualTo(halfwayBytes);
+        assertThat(gateway.watchedTopics).contains("orders", "orders-100").hasSizeLessThan(50);
+    }
+
     private void join(Subscribe.Builder request) {
         send(ConsumeRequest.newBuilder().setSubscribe(request));
         coordinator.assign(0, 1);

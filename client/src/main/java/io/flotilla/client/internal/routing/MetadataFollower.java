@@ -184,6 +184,11 @@ public final class MetadataFollower {
         }
     }
 
+    /** Leaves the topic out of later watches. */
+    public void unfollow(String topic) {
+        topics.remove(topic);
+    }
+
     public boolean follows(String topic) {
         return topics.contains(topic);
     }
