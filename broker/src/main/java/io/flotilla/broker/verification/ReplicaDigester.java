@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaDigester {
     private static final int READ_BYTES = 1 << 20;
-    /** The most keys in one digest, which take about 24 MiB of memory. */
-    private static final int KEYS_MAX = 900_000;
+    /** The most keys in one digest: about 24 MiB of memory, or 1/16 of the heap. */
+    private static final int KEYS_MAX =
+            Math.min(900_000, OffsetMap.keysIn(Runtime.getRuntime().maxMemory() / 16));
 
     private ReplicaDigester() {}
 
@@ -116,10 +117,11 @@ public final class ReplicaDigester {
     /** The last record of each key in a range. */
     private static final class LastRecords extends Digest {
         private final DigestRange range;
-        private final OffsetMap latest = new OffsetMap(KEYS_MAX);
+        private final OffsetMap latest;
 
         LastRecords(DigestRange range) {
             this.range = range;
+            this.latest = new OffsetMap((int) Math.min(KEYS_MAX, range.log().logEnd() - range.startOffset()));
         }
 
         boolean learn(BatchView batch) {

@@ -25,8 +25,9 @@ import java.util.TreeMap;
  */
 public final class DecisionLog implements DeltaListener {
     static final int ENTRIES_PER_PARTITION_MAX = 16;
-    /** About 20 MB; the oldest entry is evicted first. */
-    private static final int ENTRIES_MAX = 50_000;
+    /** About 20 MB, or 1/40 of the heap; the oldest entry is evicted first. */
+    private static final int ENTRIES_MAX =
+            (int) Math.min(50_000, Runtime.getRuntime().maxMemory() / (16 << 10));
 
     private final int entriesMax;
 

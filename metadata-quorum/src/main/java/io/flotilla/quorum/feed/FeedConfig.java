@@ -9,8 +9,12 @@ package io.flotilla.quorum.feed;
  * @param chunkBytesMax a message ends once its records reach this size; a single record may be larger
  */
 public record FeedConfig(int deltasMax, long bytesMax, int chunkRecordsMax, int chunkBytesMax) {
-    /** 10,000 deltas, 16 MiB; messages of 1,000 records or 256 KiB. */
-    public static final FeedConfig DEFAULT = new FeedConfig(10_000, 16 << 20, 1000, 256 << 10);
+    /**
+     * 10,000 deltas and 16 MiB, or less in a small heap: as objects, deltas take up to ten times their encoded size.
+     * Messages of 1,000 records or 256 KiB.
+     */
+    public static final FeedConfig DEFAULT =
+            new FeedConfig(10_000, Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 256), 1000, 256 << 10);
 
     public FeedConfig {
         if (deltasMax < 1 || bytesMax < 1 || chunkRecordsMax < 1 || chunkBytesMax < 1) {

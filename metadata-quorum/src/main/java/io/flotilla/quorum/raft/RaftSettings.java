@@ -59,10 +59,12 @@ final class RaftSettings {
         // to 5 s it would start elections, and any majority that needs it would stall.
         Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms,100, 1s,1000");
         Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(RaftConfig.APPENDER_BYTES_MAX));
-        // Cache at most 64 MB of log, since a 1 GiB heap may be shared with a broker.
-        Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("16MB"));
+        // Ratis keeps the open segment and two closed ones on the heap, where small entries take several times their
+        // size.
+        long segmentBytes = Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 256);
+        Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
         Log.setSegmentCacheNumMax(properties, 2);
-        Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("64MB"));
+        Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(4 * segmentBytes));
         // Otherwise a stopped follower prevents purging forever; it catches up from a snapshot instead.
         Log.setPurgeUptoSnapshotIndex(properties, true);
         Log.setPurgePreservationLogNum(properties, preservedEntries);

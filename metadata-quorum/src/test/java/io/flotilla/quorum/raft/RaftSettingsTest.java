@@ -23,9 +23,7 @@ class RaftSettingsTest {
         "raft.server.log.log-metadata.enabled, false",
         "raft.server.log.appender.wait-time.min, 0ms",
         "raft.server.log.appender.buffer.byte-limit, 4194304",
-        "raft.server.log.segment.size.max, 16MB",
         "raft.server.log.segment.cache.num.max, 2",
-        "raft.server.log.segment.cache.size.max, 64MB",
         "raft.server.log.purge.upto.snapshot.index, true",
         "raft.server.log.purge.preservation.log.num, 20000",
         "raft.server.log.corruption.policy, EXCEPTION",
@@ -60,6 +58,14 @@ class RaftSettingsTest {
     void nodeThatStartsLowOnSpaceRetainsNoLogForLaggingFollowers() {
         assertThat(RaftSettings.of(config(), true).get("raft.server.log.purge.preservation.log.num"))
                 .isEqualTo("0");
+    }
+
+    @Test
+    void cachedLogIsASmallPartOfTheHeap() {
+        assertThat(RaftServerConfigKeys.Log.segmentCacheSizeMax(properties()).getSize())
+                .isGreaterThan(
+                        RaftServerConfigKeys.Log.segmentSizeMax(properties()).getSize())
+                .isLessThanOrEqualTo(Runtime.getRuntime().maxMemory() / 64);
     }
 
     private static RaftProperties properties() {

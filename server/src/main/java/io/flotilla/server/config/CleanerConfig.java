@@ -13,7 +13,7 @@ public record CleanerConfig(int threads, double bytesPerSecond, long keyBytes, i
         return new CleanerConfig(
                 properties.number(ServerKey.LOG_CLEANER_THREADS),
                 properties.realNumber(ServerKey.LOG_CLEANER_IO_MAX_BYTES_PER_SECOND),
-                properties.longNumber(ServerKey.LOG_CLEANER_DEDUPE_BUFFER_SIZE),
+                HeapDefaults.of(properties, ServerKey.LOG_CLEANER_DEDUPE_BUFFER_SIZE, 8),
                 properties.number(ServerKey.LOG_CLEANER_BACKOFF_MS));
     }
 }

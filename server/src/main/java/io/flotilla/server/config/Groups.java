@@ -58,7 +58,7 @@ public record Groups(
                 properties.number(ServerKey.GROUP_INITIAL_REBALANCE_DELAY_MS),
                 properties.number(ServerKey.GROUP_CONSUMER_MAX_SIZE),
                 new Quota(
-                        properties.number(ServerKey.GROUP_COORDINATOR_MAX_GROUPS),
+                        (int) HeapDefaults.of(properties, ServerKey.GROUP_COORDINATOR_MAX_GROUPS, 8 << 10),
                         heapBytes(properties, ServerKey.GROUP_COORDINATOR_MEMBERS_MAX_BYTES),
                         heapBytes(properties, ServerKey.GROUP_COORDINATOR_OFFSETS_MAX_BYTES),
                         heapBytes(properties, ServerKey.SHARE_PARTITIONS_MAX_BYTES)),

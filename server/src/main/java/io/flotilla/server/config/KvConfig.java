@@ -11,8 +11,8 @@ public record KvConfig(KvSettings store, int replicationFactor) {
     static KvConfig of(ServerProperties properties) {
         return new KvConfig(
                 new KvSettings(
-                        properties.longNumber(ServerKey.KV_MAX_BYTES),
-                        properties.longNumber(ServerKey.KV_HISTORY_MAX_BYTES)),
+                        HeapDefaults.of(properties, ServerKey.KV_MAX_BYTES, 8),
+                        HeapDefaults.of(properties, ServerKey.KV_HISTORY_MAX_BYTES, 32)),
                 properties.number(ServerKey.KV_REPLICATION_FACTOR));
     }
 }
