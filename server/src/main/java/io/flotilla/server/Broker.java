@@ -53,11 +53,11 @@ public final class Broker {
     final TransactionEngine transactions;
     final KvEngine kv;
     final WatchManager watch;
+    final MetadataFollower follower;
     final BrokerServices services;
     private final BrokerContext base;
     private final AppliedMetadata applied;
     private final BrokerLifecycle lifecycle;
-    private final MetadataFollower follower;
     private final PeerClockPoller peerClocks;
 
     /**
@@ -117,7 +117,7 @@ public final class Broker {
         this.follower = new MetadataFollower(
                 base.ports.metadataLoop(),
                 new GrpcMetadataFeed(base.channels, config.clusterId(), config.nodeId()),
-                FollowerSettings.of(base.controllers()),
+                FollowerSettings.of(base.voters),
                 applied,
                 new Feed(lifecycle, onFatal));
         base.security.follow(this::currentImage);

@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.broker.clock.BrokerClock;
 import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.broker.metadata.KnownVoters;
 import io.flotilla.broker.network.MemoryBudget;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.PeerClient;
@@ -15,8 +16,6 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.metrics.BrokerTraffic;
 import io.flotilla.server.security.NodeSecurity;
-import java.util.ArrayList;
-import java.util.List;
 
 /** The state and clients that the components of a broker share. */
 public final class BrokerContext {
@@ -32,6 +31,7 @@ public final class BrokerContext {
     final BrokerTraffic traffic;
     final MemoryBudget budget;
     final GrpcChannels channels;
+    final KnownVoters voters;
     final GrpcControllerClient controller;
     final PeerClient peers;
     final ProducerIds producerIds;
@@ -46,8 +46,12 @@ public final class BrokerContext {
         this.budget = new MemoryBudget(
                 config.network().effectiveMemoryBytes(), config.network().stallMs(), clock);
         this.channels = new GrpcChannels(ports.channels());
+        Endpoint internal = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
+        this.voters = new KnownVoters(
+                config.quorum().controllers(),
+                config.controller() || config.quorum().controllers().contains(internal) ? internal : null);
         this.controller = new GrpcControllerClient(
-                channels, new ActiveController(controllers()), config.nodeId(), CONTROLLER_TIMEOUT_MS);
+                channels, new ActiveController(voters), config.nodeId(), CONTROLLER_TIMEOUT_MS);
         this.peers = new GrpcPeerClient(channels, clock);
         this.producerIds = new ProducerIds(ports.control(), controller, incarnation::epoch);
         this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
@@ -59,15 +63,5 @@ public final class BrokerContext {
 
     public MemoryBudget budget() {
         return budget;
-    }
-
-    /** The controllers' endpoints, with the one in this process first. */
-    List<Endpoint> controllers() {
-        List<Endpoint> nodes = new ArrayList<>(config.quorum().controllers());
-        Endpoint own = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
-        if (own != null && nodes.remove(own)) {
-            nodes.add(0, own);
-        }
-        return nodes;
     }
 }

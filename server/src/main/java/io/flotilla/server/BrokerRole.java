@@ -11,12 +11,14 @@ import io.flotilla.broker.worker.Workers;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.model.id.ClientListener;
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.server.config.KafkaConfig;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.VotersFile;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.http.api.Backend;
 import io.flotilla.server.metrics.ClockMetrics;
@@ -52,6 +54,7 @@ final class BrokerRole implements AutoCloseable {
     private static final long STOP_MS_MAX = 10_000;
     private static final long FIRST_RETENTION_MS = 30_000;
     private static final int MOVE_TICK_MS = 50;
+    private static final int VOTERS_TICK_MS = 200;
     private static final int KAFKA_CONVERTERS = Math.min(4, Runtime.getRuntime().availableProcessors());
 
     private final BrokerContext base;
@@ -59,6 +62,7 @@ final class BrokerRole implements AutoCloseable {
     private final LogDirectories directories;
     private final Recovery recovery;
     private final NodeThreads threads;
+    private final VotersFile votersFile;
     private final Broker broker;
     private final ClientNetwork network;
     private final long stopMsMax;
@@ -116,6 +120,8 @@ final class BrokerRole implements AutoCloseable {
                 config.kafka().fetchSessionSlots(),
                 FetchSessionCache.partitionsFor(base.budget.limitBytes()),
                 base.clock);
+        this.votersFile = new VotersFile(config);
+        base.voters.load(votersFile.read());
         this.broker = new Broker(
                 base,
                 recovery.logs(),
@@ -262,12 +268,15 @@ final class BrokerRole implements AutoCloseable {
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
     }
 
-    /** Ready once the broker is registered and unfenced, unless a disk is stalled. */
+    /** Ready once the broker is registered and unfenced, unless it gets no metadata or a disk is stalled. */
     Health.Role health() {
         long epoch = broker.lifecycle().brokerEpoch();
         String notReadyReason = epoch < 0
                 ? "not registered yet: waiting for an active controller"
                 : broker.lifecycle().fenced() ? "fenced by the controller" : "";
+        if (epoch >= 0 && broker.follower.inOutage()) {
+            notReadyReason = "no metadata from any of the controllers " + controllers();
+        }
         Optional<String> stalled = directories.probes().stream()
                 .filter(DiskProbe::isStalled)
                 .map(probe -> "log directory " + probe.directory() + " is stalled")
@@ -302,6 +311,17 @@ final class BrokerRole implements AutoCloseable {
     /** Starts following the metadata and registers with the controller. Call after {@link #awaitLogs}. */
     void start() {
         broker.start();
+        var unused = threads.single("voters-file")
+                .scheduleWithFixedDelay(this::storeVoters, 0, VOTERS_TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void storeVoters() {
+        votersFile.write(base.voters.voters());
+    }
+
+    /** The nodes that may be the active controller. */
+    List<Endpoint> controllers() {
+        return base.voters.candidates();
     }
 
     /** Runs a controlled shutdown, which moves leaderships to other in-sync replicas if the controller is reachable. */
@@ -331,6 +351,7 @@ final class BrokerRole implements AutoCloseable {
         boolean stopped = stopPartitions();
         broker.close();
         if (stopped && awaitLoops()) {
+            storeVoters();
             directories.close();
         }
     }

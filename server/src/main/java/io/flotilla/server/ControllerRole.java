@@ -62,6 +62,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -142,11 +143,12 @@ final class ControllerRole implements AutoCloseable {
                 new ActiveController.Ports(
                         controllerLoop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
                 settings(config));
-        MetadataFeed feed = new MetadataFeed(FeedConfig.DEFAULT, feedLoop, () -> activeIfReady(raft, hints));
+        Supplier<Map<Integer, String>> voters = () -> hints.endpoints(voterIds(raft));
+        MetadataFeed feed = new MetadataFeed(FeedConfig.DEFAULT, feedLoop, () -> activeIfReady(raft, hints), voters);
         DecisionLog decisions = new DecisionLog();
         ElectionCounts elections = new ElectionCounts(() -> leads(raft));
         List.of(decisions, feed, active, elections).forEach(metadata::follow);
-        QuorumDiscovery discovery = new QuorumDiscovery(config, clock, security::openChannel);
+        QuorumDiscovery discovery = new QuorumDiscovery(config, clock, security::openChannel, voters);
         ExecutorService pool = threads.pool("quorum");
         ScheduledExecutorService timer = threads.single("quorum-timer");
         var leadership = new LeadershipNotifier(active, feed, () -> staleCheck.mayLead(metadata));
@@ -175,7 +177,7 @@ final class ControllerRole implements AutoCloseable {
                 leaderDetector,
                 List.of(
                         new ControllerService(commands, active, description, topicDefaults(config), origin),
-                        quorumService(config, member, metadata, hints, security),
+                        quorumService(config, member, metadata, hints, security, feed),
                         new MetadataFeedService(feed, member::isVoter),
                         new ExplanationService(decisions, member::isLeader, hints)),
                 new MetricSources(metadata, elections));
@@ -234,7 +236,8 @@ final class ControllerRole implements AutoCloseable {
             MetadataRaft member,
             CommittedMetadata metadata,
             ControllerHints hints,
-            NodeSecurity security) {
+            NodeSecurity security,
+            MetadataFeed feed) {
         return new QuorumService(
                 new IntroduceHandler(
                         new IntroduceHandler.Self(
@@ -245,7 +248,8 @@ final class ControllerRole implements AutoCloseable {
                 new QuorumChanges(
                         member,
                         hints,
-                        new GrpcIntroduceClient(security::openChannel, config.clusterId(), config.nodeId())));
+                        new GrpcIntroduceClient(security::openChannel, config.clusterId(), config.nodeId()),
+                        feed::controllerChanged));
     }
 
     private static void stopIfSuperseded(
@@ -332,6 +336,11 @@ final class ControllerRole implements AutoCloseable {
     private static Optional<Endpoint> joined(AtomicReference<MetadataRaft> raft, int node) {
         MetadataRaft member = raft.get();
         return member == null ? Optional.empty() : member.internalEndpoint(node).map(Endpoint::parse);
+    }
+
+    private static List<Integer> voterIds(AtomicReference<MetadataRaft> raft) {
+        MetadataRaft member = raft.get();
+        return member == null ? List.of() : member.voterIds();
     }
 
     private static boolean leads(AtomicReference<MetadataRaft> raft) {

@@ -155,11 +155,7 @@ final class Node implements AutoCloseable {
         HttpApi api = new HttpApi(
                 config.httpApi(), config.broker(), threads.onDemand("http-api", HTTP_API_THREADS_MAX), clock);
         Executor pageThreads = threads.onDemand("http", HTTP_THREADS_MAX);
-        var stopCheck = new StopCheck(
-                config,
-                clock,
-                security::openChannel,
-                () -> Optional.ofNullable(broker).map(BrokerRole::image));
+        var stopCheck = new StopCheck(config, clock, security::openChannel, () -> Optional.ofNullable(broker));
         boolean servesApi = config.broker() && config.httpApi().enabled();
         config.listeners()
                 .http()

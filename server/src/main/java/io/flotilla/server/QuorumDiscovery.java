@@ -14,18 +14,22 @@ import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.config.NodeIdentity;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.VotersFile;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,8 +51,20 @@ final class QuorumDiscovery {
     private final NodeConfig config;
     private final Clock clock;
     private final Function<Endpoint, ManagedChannel> channels;
+    private final Supplier<Map<Integer, String>> voters;
 
-    QuorumDiscovery(NodeConfig config, Clock clock, Function<Endpoint, ManagedChannel> channels) {
+    /** The voters that this node's broker knew in its last run. */
+    private final List<Endpoint> stored;
+
+    /** @param voters the INTERNAL listeners of the voters in this node's Raft configuration, once it has one */
+    QuorumDiscovery(
+            NodeConfig config,
+            Clock clock,
+            Function<Endpoint, ManagedChannel> channels,
+            Supplier<Map<Integer, String>> voters) {
+        this.voters = voters;
+        this.stored = new VotersFile(config)
+                .read().values().stream().flatMap(Optional::stream).toList();
         this.channels = channels;
         this.config = config;
         this.clock = clock;
@@ -195,10 +211,15 @@ final class QuorumDiscovery {
     }
 
     private List<Endpoint> others() {
-        List<Endpoint> others = new ArrayList<>(config.quorum().controllers());
+        Set<Endpoint> others = new LinkedHashSet<>(config.quorum().controllers());
+        others.addAll(stored);
+        voters.get().values().stream()
+                .filter(text -> !text.isEmpty())
+                .map(Endpoint::parse)
+                .forEach(others::add);
         others.remove(config.listeners().bound(BrokerRegistration.INTERNAL_LISTENER));
         others.remove(config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER));
-        return others;
+        return List.copyOf(others);
     }
 
     /**
@@ -214,7 +235,10 @@ final class QuorumDiscovery {
         }
     }
 
-    /** Blocks for a few seconds at most. Throws if a controller belongs to another cluster. */
+    /**
+     * Blocks for a few seconds at most. Throws if a controller belongs to another cluster, unless this node has known
+     * its voters: a retired address may be reused.
+     */
     private Responses queryControllers() throws IOException {
         IntroduceRequest self = IntroduceRequest.newBuilder()
                 .setClusterId(config.clusterId())
@@ -249,9 +273,11 @@ final class QuorumDiscovery {
     }
 
     /** Whether the connection was refused, which proves that no controller listens there. */
-    private static boolean isRefusal(Throwable failure) throws IOException {
+    private boolean isRefusal(Throwable failure) throws IOException {
         FlotillaError error = StatusErrors.ofFailure(failure);
-        if (error.code() == ErrorCode.INCONSISTENT_CLUSTER_ID) {
+        if (error.code() == ErrorCode.INCONSISTENT_CLUSTER_ID
+                && stored.isEmpty()
+                && voters.get().isEmpty()) {
             throw new IOException(error.message(), failure);
         }
         LOG.debug("a controller did not respond: {}", error);

@@ -4,7 +4,6 @@ import io.flotilla.broker.registration.CallFailure;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
-import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.ControllerServiceDescribeQuorumRequest;
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
@@ -39,18 +38,18 @@ final class StopCheck {
     private final NodeConfig config;
     private final Clock clock;
     private final Function<Endpoint, ManagedChannel> channels;
-    private final Supplier<Optional<MetadataImage>> image;
+    private final Supplier<Optional<BrokerRole>> broker;
     private final Semaphore checks = new Semaphore(CONCURRENT_CHECKS_MAX);
 
     StopCheck(
             NodeConfig config,
             Clock clock,
             Function<Endpoint, ManagedChannel> channels,
-            Supplier<Optional<MetadataImage>> image) {
+            Supplier<Optional<BrokerRole>> broker) {
         this.config = config;
         this.clock = clock;
         this.channels = channels;
-        this.image = image;
+        this.broker = broker;
     }
 
     /** Why stopping is not safe; empty if it is. Blocks for up to 4 s. */
@@ -70,7 +69,8 @@ final class StopCheck {
     private List<String> causes(DescribeQuorumResponse quorum) {
         List<String> causes = new ArrayList<>();
         if (config.broker()) {
-            causes.addAll(image.get()
+            causes.addAll(broker.get()
+                    .map(BrokerRole::image)
                     .filter(now -> now.revision() >= quorum.getMetadataRevision())
                     .map(now -> StopRisks.ofPartitions(config.nodeId(), now))
                     .orElse(List.of("this node has not applied the latest metadata yet; retry")));
@@ -83,9 +83,10 @@ final class StopCheck {
         return causes;
     }
 
-    /** Tries this node if it is a controller, then the bootstrap servers, and follows their redirects. */
+    /** Tries this node if it is a controller, then the other known ones, and follows their redirects. */
     private Optional<DescribeQuorumResponse> describeQuorum() {
-        Deque<Endpoint> candidates = new ArrayDeque<>(config.quorum().controllers());
+        Deque<Endpoint> candidates = new ArrayDeque<>(
+                broker.get().map(BrokerRole::controllers).orElse(config.quorum().controllers()));
         if (config.controller()) {
             candidates.addFirst(
                     Objects.requireNonNull(config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER)));

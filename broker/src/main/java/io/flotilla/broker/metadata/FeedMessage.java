@@ -1,7 +1,10 @@
 package io.flotilla.broker.metadata;
 
 import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.id.Endpoint;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /** A message of the metadata feed. */
 public sealed interface FeedMessage {
@@ -34,6 +37,8 @@ public sealed interface FeedMessage {
      *
      * @param controllerId node id of the active controller, or -1 where unknown
      * @param controllerEndpoint its internal listener as "host:port"; empty where unknown
+     * @param voters their internal listeners, where known, by node id; empty unless the sender is up to date
      */
-    record Progress(long revision, int controllerId, String controllerEndpoint) implements FeedMessage {}
+    record Progress(long revision, int controllerId, String controllerEndpoint, Map<Integer, Optional<Endpoint>> voters)
+            implements FeedMessage {}
 }

@@ -26,7 +26,7 @@ public record FeedOutage(long seconds, long revision, Map<Endpoint, String> reas
                 + reasons.entrySet().stream()
                         .map(tried -> tried.getKey() + " (" + tried.getValue() + ")")
                         .collect(Collectors.joining(", "))
-                + ". Check that the nodes in controller.quorum.bootstrap.servers are running and reachable"
-                + " from this host";
+                + ". Check that the voters are running and reachable from this host. If all of these were replaced,"
+                + " name a current voter in controller.quorum.bootstrap.servers";
     }
 }

@@ -16,6 +16,9 @@ import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +71,8 @@ public final class GrpcMetadataFeed implements MetadataFeed {
                 new Progress(
                         response.getProgress().getRevision(),
                         response.getProgress().getActiveControllerId(),
-                        response.getProgress().getActiveControllerEndpoint());
+                        response.getProgress().getActiveControllerEndpoint(),
+                        voters(response.getProgress().getVotersMap()));
             case CONTENT_NOT_SET ->
                 throw new IllegalArgumentException("the metadata feed sent a message type unknown to this version");
         };
@@ -76,6 +80,13 @@ public final class GrpcMetadataFeed implements MetadataFeed {
 
     private static List<io.flotilla.model.delta.MetadataRecord> records(List<MetadataRecord> messages) {
         return messages.stream().map(MetadataRecords::ofMessage).toList();
+    }
+
+    private static Map<Integer, Optional<Endpoint>> voters(Map<Integer, String> named) {
+        Map<Integer, Optional<Endpoint>> voters = new TreeMap<>();
+        named.forEach(
+                (id, text) -> voters.put(id, text.isEmpty() ? Optional.empty() : Optional.of(Endpoint.parse(text))));
+        return voters;
     }
 
     /** One Follow call. */

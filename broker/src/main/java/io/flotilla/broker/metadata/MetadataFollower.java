@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -44,8 +45,10 @@ public final class MetadataFollower {
     /** The last failure at each node during the current outage. */
     private final Map<Endpoint, String> reasons = new LinkedHashMap<>();
 
-    /** Index of the node that is followed, or tried next. */
-    private int node;
+    /** The node that is followed, or tried next. */
+    private Endpoint followed;
+
+    private volatile boolean inOutage;
     /** Increases with every stream, so that late events of earlier streams are ignored. */
     private long generation;
     /** Whether a message has arrived since the last idle check. */
@@ -68,6 +71,7 @@ public final class MetadataFollower {
         this.applied = applied;
         this.events = events;
         this.backoff = settings.backoff();
+        this.followed = settings.voters().candidates().get(0);
     }
 
     /** Starts following; any thread. */
@@ -94,7 +98,7 @@ public final class MetadataFollower {
         receivedMessage = false;
         staleMessages = 0;
         timer = loop.after(settings.silenceNanosMax(), () -> checkIdle(streamGeneration));
-        stream = feed.open(followed(), new ResumePoint(image.historyId(), image.revision()), new MetadataFeed.Sink() {
+        stream = feed.open(followed, new ResumePoint(image.historyId(), image.revision()), new MetadataFeed.Sink() {
             @Override
             public void onMessage(FeedMessage message) {
                 loop.execute(() -> handle(streamGeneration, message));
@@ -107,8 +111,9 @@ public final class MetadataFollower {
         });
     }
 
-    private Endpoint followed() {
-        return settings.nodes().get(node);
+    /** Whether no node has served the feed for ten seconds; any thread. */
+    public boolean inOutage() {
+        return inOutage;
     }
 
     private void handle(long from, FeedMessage message) {
@@ -117,10 +122,11 @@ public final class MetadataFollower {
         }
         receivedMessage = true;
         if (backoff.failures() > 0) {
-            LOG.info("Fetching metadata from {}", followed());
+            LOG.info("Fetching metadata from {}", followed);
             backoff = backoff.afterSuccess();
             report.cancel();
             reasons.clear();
+            inOutage = false;
         }
         try {
             completed(message).ifPresent(applied::apply);
@@ -146,6 +152,9 @@ public final class MetadataFollower {
 
     private void progress(Progress progress) {
         applied.controllerIs(progress.controllerId());
+        if (progress.controllerId() >= 0) {
+            settings.voters().update(followed, progress.voters());
+        }
         if (!progress.controllerEndpoint().isEmpty()) {
             events.onActiveController(Endpoint.parse(progress.controllerEndpoint()));
         }
@@ -173,7 +182,8 @@ public final class MetadataFollower {
         if (which != generation) {
             return;
         }
-        if (reason.code() == ErrorCode.INCONSISTENT_CLUSTER_ID) {
+        if (reason.code() == ErrorCode.INCONSISTENT_CLUSTER_ID
+                && settings.voters().candidates().contains(followed)) {
             report.cancel();
             disconnect();
             events.onRefused(reason);
@@ -187,17 +197,21 @@ public final class MetadataFollower {
         if (backoff.failures() == 0) {
             LOG.info(
                     "Lost the metadata feed from {} at revision {}: {}",
-                    followed(),
+                    followed,
                     applied.image().revision(),
                     reason);
             reportAfter(FIRST_REPORT_SECONDS, FIRST_REPORT_SECONDS);
         } else {
-            LOG.debug("Cannot fetch metadata from {}: {}", followed(), reason);
+            LOG.debug("Cannot fetch metadata from {}: {}", followed, reason);
         }
-        reasons.remove(followed());
-        reasons.put(followed(), String.valueOf(reason));
+        reasons.remove(followed);
+        reasons.put(followed, String.valueOf(reason));
         disconnect();
-        node = (node + 1) % settings.nodes().size();
+        List<Endpoint> nodes = settings.voters().candidates();
+        if (reasons.keySet().containsAll(nodes)) {
+            nodes = settings.voters().withBootstrap();
+        }
+        followed = nodes.get((nodes.indexOf(followed) + 1) % nodes.size());
         timer = loop.after(backoff.waitNanos(), this::connect);
         backoff = backoff.afterFailure();
     }
@@ -205,6 +219,7 @@ public final class MetadataFollower {
     /** @param outageSeconds how long the outage will have lasted by then */
     private void reportAfter(long seconds, long outageSeconds) {
         report = loop.after(seconds * NANOS_PER_SECOND, () -> {
+            inOutage = true;
             events.onOutage(new FeedOutage(outageSeconds, applied.image().revision(), reasons));
             reportAfter(REPORT_SECONDS, outageSeconds + REPORT_SECONDS);
         });

@@ -1,28 +1,33 @@
 package io.flotilla.broker.registration;
 
+import io.flotilla.broker.metadata.KnownVoters;
 import io.flotilla.model.id.Endpoint;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The presumed endpoint of the active controller: the latest hint or, after a failure, the next configured node.
- * Thread-safe.
+ * The presumed endpoint of the active controller: the latest hint or, after a failure, the next candidate. Thread-safe.
  */
 public final class ActiveController {
-    private final List<Endpoint> nodes;
-    private Endpoint current;
-    private int next;
+    private final KnownVoters voters;
+    /** Null before the first use, because the stored voters are loaded after construction. */
+    private @Nullable Endpoint current;
+
+    private int next = 1;
 
     /** @param nodes the quorum nodes, in the order in which to try them */
     public ActiveController(List<Endpoint> nodes) {
-        if (nodes.isEmpty()) {
-            throw new IllegalArgumentException("at least one quorum node is required to find the active controller");
-        }
-        this.nodes = List.copyOf(nodes);
-        this.current = nodes.get(0);
-        this.next = 1;
+        this(new KnownVoters(nodes, null));
+    }
+
+    public ActiveController(KnownVoters voters) {
+        this.voters = voters;
     }
 
     public synchronized Endpoint endpoint() {
+        if (current == null) {
+            current = voters.candidates().get(0);
+        }
         return current;
     }
 
@@ -33,9 +38,10 @@ public final class ActiveController {
 
     /** Moves on from a node that timed out or is not active. Ignored if the endpoint has already changed. */
     public synchronized void isNotAt(Endpoint failed) {
-        if (!current.equals(failed)) {
+        if (!endpoint().equals(failed)) {
             return;
         }
+        List<Endpoint> nodes = voters.candidates();
         current = nodes.get(next % nodes.size());
         next = (next + 1) % nodes.size();
         if (current.equals(failed) && nodes.size() > 1) {

@@ -25,6 +25,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -102,7 +103,7 @@ class GrpcMetadataFeedTest {
                 .build());
 
         assertThat(next()).usingRecursiveComparison().isEqualTo(new SnapshotPart("h1", 13, records, true));
-        assertThat(next()).isEqualTo(new Progress(13, 2, "node2:9093"));
+        assertThat(next()).isEqualTo(new Progress(13, 2, "node2:9093", Map.of()));
     }
 
     @Test
@@ -115,13 +116,13 @@ class GrpcMetadataFeedTest {
                     .build());
         }
         for (int revision = 1; revision <= 16; revision++) {
-            assertThat(next()).isEqualTo(new Progress(revision, 0, ""));
+            assertThat(next()).isEqualTo(new Progress(revision, 0, "", Map.of()));
         }
         assertThat(received.poll(50, TimeUnit.MILLISECONDS)).isNull();
 
         stream.processed();
 
-        assertThat(next()).isEqualTo(new Progress(17, 0, ""));
+        assertThat(next()).isEqualTo(new Progress(17, 0, "", Map.of()));
     }
 
     @Test

@@ -23,6 +23,8 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -38,10 +40,11 @@ class MetadataFollowerTest {
     private final List<FlotillaError> refusals = new ArrayList<>();
     private final AppliedMetadata applied = new AppliedMetadata(loop, List.of(changes::add));
     private long controllerRevision;
+    private final KnownVoters voters = new KnownVoters(List.of(node(1), node(2), node(3)), null);
     private final MetadataFollower follower = new MetadataFollower(
             loop,
             feed,
-            new FollowerSettings(List.of(node(1), node(2), node(3)), Backoff.fast(), SILENCE_MS * 1_000_000),
+            new FollowerSettings(voters, Backoff.fast(), SILENCE_MS * 1_000_000),
             applied,
             new FollowerEvents() {
                 @Override
@@ -235,10 +238,10 @@ class MetadataFollowerTest {
         followFrom(threeBrokers());
         loseFeedFor(15_000);
 
-        feed.latest().sends(new Progress(3, 2, "node2:9093"));
+        feed.latest().sends(new Progress(3, 2, "node2:9093", Map.of()));
         for (int i = 0; i < 100; i++) {
             loop.pass(1_000);
-            feed.latest().sends(new Progress(3, 2, "node2:9093"));
+            feed.latest().sends(new Progress(3, 2, "node2:9093", Map.of()));
             loop.run();
         }
 
@@ -281,7 +284,7 @@ class MetadataFollowerTest {
 
     private void leaderlessProgress(int messages) {
         for (int i = 0; i < messages; i++) {
-            feed.latest().sends(new Progress(3, -1, ""));
+            feed.latest().sends(new Progress(3, -1, "", Map.of()));
             loop.run();
             loop.pass(500);
         }
@@ -293,13 +296,56 @@ class MetadataFollowerTest {
 
         for (int i = 0; i < 5; i++) {
             loop.pass(SILENCE_MS - 500);
-            feed.latest().sends(new Progress(3, 2, "node2:9093"));
+            feed.latest().sends(new Progress(3, 2, "node2:9093", Map.of()));
             loop.run();
         }
 
         assertThat(feed.opened).hasSize(1);
         assertThat(controllers).containsOnly(node(2));
         assertThat(applied.controllerId()).isEqualTo(2);
+    }
+
+    @Test
+    void retiredBootstrapServersAreTriedOnlyAfterEveryVoterAndMayBelongToAnotherCluster() {
+        followFrom(threeBrokers());
+        nameVoters(Map.of(1, Optional.of(node(1)), 4, Optional.of(node(4))));
+
+        for (FlotillaError error :
+                List.of(BROKEN, BROKEN, FlotillaError.notApplied(ErrorCode.INCONSISTENT_CLUSTER_ID, "c2"))) {
+            feed.latest().breaks(error);
+            loop.pass(500);
+        }
+
+        assertThat(feed.opened).extracting(stream -> stream.node).containsExactly(node(1), node(4), node(2), node(3));
+        assertThat(voters.candidates()).containsExactly(node(1), node(4));
+        assertThat(refusals).isEmpty();
+    }
+
+    @Test
+    void bootstrapServersStayCandidatesUntilEveryVoterHasBeenLocated() {
+        followFrom(threeBrokers());
+        Map<Integer, Optional<Endpoint>> partial = Map.of(1, Optional.of(node(1)), 2, Optional.empty());
+
+        nameVoters(partial);
+        assertThat(voters.candidates()).containsExactly(node(1), node(2), node(3));
+
+        nameVoters(Map.of(1, Optional.of(node(1)), 2, Optional.of(node(2))));
+        nameVoters(partial);
+        assertThat(voters.candidates()).containsExactly(node(1), node(2));
+    }
+
+    @Test
+    void bootstrapServersStayCandidatesIfTheVoterAdvertisesAnotherAddress() {
+        followFrom(threeBrokers());
+
+        nameVoters(Map.of(1, Optional.of(node(9))));
+
+        assertThat(voters.candidates()).contains(node(1), node(9));
+    }
+
+    private void nameVoters(Map<Integer, Optional<Endpoint>> named) {
+        feed.latest().sends(new Progress(3, 1, "node1:9093", named));
+        loop.run();
     }
 
     @Test

@@ -112,7 +112,12 @@ public final class BackupCommand {
     void restore(
             @Mixin NodeOptions node,
             @Option(names = "--from", required = true, paramLabel = "DIR", description = "the backup") Path backup,
-            @ArgGroup(multiplicity = "1") Scope scope)
+            @ArgGroup(multiplicity = "1") Scope scope,
+            @Option(
+                            names = "--keep-voters",
+                            description = "with --generation: the voters are those of the backup,"
+                                    + " not of controller.quorum.voters")
+                    boolean keepVoters)
             throws IOException, CommandFailure {
         NodeConfig config = node.load();
         NodeRestore restore = new NodeRestore(config, backup);
@@ -120,9 +125,7 @@ public final class BackupCommand {
             restore.rejoin();
             say("Restored the logs of node " + config.nodeId() + ". Start it.");
         } else {
-            if (!restore.withCluster(scope.generation) && config.broker()) {
-                say("The backup has no folder for this node, so it starts without logs.");
-            }
+            restore.withCluster(scope.generation, keepVoters).forEach(this::say);
             say("Restored node " + config.nodeId() + " in generation " + scope.generation
                     + ". Start the nodes once all of them are restored.");
         }

@@ -10,9 +10,11 @@ import io.flotilla.quorum.command.AppliedDelta;
 import io.flotilla.quorum.command.DeltaListener;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,11 +31,18 @@ public final class MetadataFeed implements DeltaListener {
     private final FeedConfig config;
     private final Executor executor;
     private final ControllerLocator controllers;
+    private final Supplier<Map<Integer, String>> voters;
     private final Set<Subscriber> subscribers = new LinkedHashSet<>();
     private DeltaRing ring;
     private MetadataImage image = MetadataImage.EMPTY;
 
-    public MetadataFeed(FeedConfig config, Executor executor, ControllerLocator controllers) {
+    /** @param voters as in {@link FeedProgress}; called only while there is an active controller */
+    public MetadataFeed(
+            FeedConfig config,
+            Executor executor,
+            ControllerLocator controllers,
+            Supplier<Map<Integer, String>> voters) {
+        this.voters = voters;
         this.config = config;
         this.executor = executor;
         this.controllers = controllers;
@@ -83,11 +92,13 @@ public final class MetadataFeed implements DeltaListener {
         });
     }
 
-    /** Sends a progress message, as a keepalive, to subscribers that got nothing since the last tick. */
+    /** Sends a progress message to subscribers that got nothing since the last tick, or know other voters. */
     public void tick() {
         onExecutor(() -> {
+            Optional<Map<Integer, String>> current = controllers.active().map(active -> voters.get());
             for (Subscriber subscriber : new ArrayList<>(subscribers)) {
-                if (!subscriber.sentSinceTick) {
+                if (!subscriber.sentSinceTick
+                        || !current.orElse(subscriber.voters).equals(subscriber.voters)) {
                     progress(subscriber);
                 }
                 subscriber.sentSinceTick = false;
@@ -95,7 +106,7 @@ public final class MetadataFeed implements DeltaListener {
         });
     }
 
-    /** Notifies subscribers of a new active controller without waiting for the next tick. */
+    /** Notifies subscribers of a new active controller, or new voters, without waiting for the next tick. */
     public void controllerChanged() {
         onExecutor(() -> new ArrayList<>(subscribers).forEach(this::progress));
     }
@@ -190,8 +201,10 @@ public final class MetadataFeed implements DeltaListener {
                 FeedProgress.newBuilder().setRevision(subscriber.revision).setActiveControllerId(-1);
         controllers
                 .active()
-                .ifPresent(active ->
-                        progress.setActiveControllerId(active.nodeId()).setActiveControllerEndpoint(active.endpoint()));
+                .ifPresent(active -> progress.setActiveControllerId(active.nodeId())
+                        .setActiveControllerEndpoint(active.endpoint())
+                        .putAllVoters(voters.get()));
+        subscriber.voters = Map.copyOf(progress.getVotersMap());
         send(subscriber, FollowResponse.newBuilder().setProgress(progress).build());
     }
 }

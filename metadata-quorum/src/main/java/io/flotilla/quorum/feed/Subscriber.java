@@ -4,6 +4,7 @@ import io.flotilla.proto.internal.v1.FollowRequest;
 import io.flotilla.proto.internal.v1.FollowResponse;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.Map;
 
 /** One subscriber's position and unsent messages. Owned by the feed's executor. */
 final class Subscriber {
@@ -17,6 +18,8 @@ final class Subscriber {
     Iterator<FollowResponse> pending = Collections.emptyIterator();
     /** Whether anything was sent since the last tick. */
     boolean sentSinceTick;
+    /** The voters in the last progress message. */
+    Map<Integer, String> voters = Map.of();
 
     Subscriber(FollowRequest request, FeedSink sink) {
         this.sink = sink;

@@ -148,6 +148,10 @@ final class Membership {
         return includes(division.getId());
     }
 
+    List<Integer> voterIds() {
+        return ids(current());
+    }
+
     boolean hasOthers() {
         return current().size() > 1;
     }

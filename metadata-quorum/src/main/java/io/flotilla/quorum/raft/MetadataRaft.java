@@ -9,6 +9,7 @@ import io.flotilla.quorum.raft.storage.StoragePreflight;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -143,6 +144,11 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     @Override
     public Optional<String> spaceShortage() {
         return space.shortage();
+    }
+
+    /** The voters of the latest configuration, committed or not. */
+    public List<Integer> voterIds() {
+        return node.voterIds();
     }
 
     /** False before this node is added to the quorum and after it is removed. */

@@ -383,6 +383,10 @@ final class RaftNode {
         }
     }
 
+    List<Integer> voterIds() {
+        return membership.voterIds();
+    }
+
     boolean isVoter() {
         return membership.includesSelf();
     }

@@ -7,6 +7,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.quorum.feed.ControllerLocator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -51,9 +52,19 @@ public final class ControllerHints implements ControllerLocator {
         if (node.isEmpty()) {
             return Optional.empty();
         }
-        int id = node.getAsInt();
+        return Optional.of(new Location(node.getAsInt(), endpoint(node.getAsInt())));
+    }
+
+    /** These controllers' internal listeners by node id, as "host:port" or empty where unknown. */
+    public Map<Integer, String> endpoints(List<Integer> ids) {
+        Map<Integer, String> endpoints = new TreeMap<>();
+        ids.forEach(id -> endpoints.put(id, endpoint(id)));
+        return endpoints;
+    }
+
+    private String endpoint(int id) {
         Optional<BrokerRegistration> registered = image.get().brokers().broker(id);
-        String endpoint = registered
+        return registered
                 .filter(broker -> !broker.fenced()) // a fenced broker's endpoint may be stale
                 .flatMap(broker -> broker.listener(BrokerRegistration.INTERNAL_LISTENER))
                 .or(() -> joined.apply(id))
@@ -61,7 +72,6 @@ public final class ControllerHints implements ControllerLocator {
                 .or(() -> registered.flatMap(broker -> broker.listener(BrokerRegistration.INTERNAL_LISTENER)))
                 .map(Endpoint::toString)
                 .orElse("");
-        return Optional.of(new Location(id, endpoint));
     }
 
     /** Returns NOT_CONTROLLER, with the active controller as a hint if it is known. */

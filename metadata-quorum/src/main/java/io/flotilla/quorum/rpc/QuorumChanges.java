@@ -34,6 +34,7 @@ public final class QuorumChanges {
     private final MetadataRaft raft;
     private final ControllerHints hints;
     private final IntroduceClient introduceClient;
+    private final Runnable onChange;
     private @Nullable Running running;
 
     /**
@@ -65,7 +66,9 @@ public final class QuorumChanges {
         CompletionStage<IntroduceResponse> introduce(Endpoint node);
     }
 
-    public QuorumChanges(MetadataRaft raft, ControllerHints hints, IntroduceClient introduceClient) {
+    /** @param onChange called when a change has ended, before the next can start */
+    public QuorumChanges(MetadataRaft raft, ControllerHints hints, IntroduceClient introduceClient, Runnable onChange) {
+        this.onChange = onChange;
         this.raft = raft;
         this.hints = hints;
         this.introduceClient = introduceClient;
@@ -149,7 +152,8 @@ public final class QuorumChanges {
             throw hints.notController("only the leader can change the quorum").exception();
         }
         LOG.info("starting {}", purpose.text());
-        CompletableFuture<QuorumChange> end = change.get().toCompletableFuture();
+        CompletableFuture<QuorumChange> end =
+                change.get().whenComplete((result, failure) -> onChange.run()).toCompletableFuture();
         running = new Running(purpose, end);
         return end;
     }

@@ -17,6 +17,7 @@ import io.flotilla.proto.internal.v1.FollowResponse;
 import io.flotilla.quorum.command.AppliedDelta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,8 @@ class MetadataFeedTest {
     private static final FeedConfig CONFIG = new FeedConfig(10, 1 << 20, 3, 1 << 10);
 
     private Optional<ControllerLocator.Location> controller = Optional.empty();
-    private final MetadataFeed feed = new MetadataFeed(CONFIG, Runnable::run, () -> controller);
+    private Map<Integer, String> voters = Map.of();
+    private final MetadataFeed feed = new MetadataFeed(CONFIG, Runnable::run, () -> controller, () -> voters);
     private MetadataImage image = MetadataImage.EMPTY;
 
     @Test
@@ -64,7 +66,8 @@ class MetadataFeedTest {
 
     @Test
     void theRingIsBoundedByBytesToo() {
-        MetadataFeed small = new MetadataFeed(new FeedConfig(1000, 200, 3, 100), Runnable::run, () -> controller);
+        MetadataFeed small =
+                new MetadataFeed(new FeedConfig(1000, 200, 3, 100), Runnable::run, () -> controller, Map::of);
         for (int i = 0; i < 50; i++) {
             small.applied(next(List.of(new ProducerIdsReserved(1000L * i + 1))));
         }
@@ -179,6 +182,23 @@ class MetadataFeedTest {
         assertThat(latest.get(1).getProgress().getRevision()).isEqualTo(3);
         assertThat(latest.get(1).getProgress().getActiveControllerId()).isEqualTo(2);
         assertThat(latest.get(1).getProgress().getActiveControllerEndpoint()).isEqualTo("127.0.0.1:9103");
+    }
+
+    @Test
+    void busyFeedNamesChangedVotersOnce() {
+        controller = Optional.of(new ControllerLocator.Location(1, "one:9093"));
+        revisions(3);
+        TestSubscriber subscriber = new TestSubscriber("", 0);
+        voters = Map.of(1, "one:9093", 2, "two:9093");
+
+        for (int i = 0; i < 3; i++) {
+            revisions(1);
+            feed.tick();
+        }
+
+        assertThat(subscriber.sink.messages)
+                .filteredOn(message -> message.getProgress().getVotersMap().equals(voters))
+                .hasSize(1);
     }
 
     @Test

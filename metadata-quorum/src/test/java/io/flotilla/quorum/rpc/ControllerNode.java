@@ -75,7 +75,7 @@ final class ControllerNode implements AutoCloseable {
                         loop, clock, this::submit, this::probe, metadata, hints, this::id, this::resign),
                 new ControllerSettings(
                         "c1", LivenessConfig.ofSessionMs(3000), Map.of(), new LeaderBalancing(true, 1, 10)));
-        feed = new MetadataFeed(FeedConfig.DEFAULT, loop, hints);
+        feed = new MetadataFeed(FeedConfig.DEFAULT, loop, hints, Map::of);
         metadata.follow(feed);
         metadata.follow(active);
         String name = "controller-" + UUID.randomUUID();

@@ -91,7 +91,10 @@ class QuorumChangesTest {
                         }));
         assertThat(leads.await(20, TimeUnit.SECONDS)).isTrue();
         changes = new QuorumChanges(
-                raft, new ControllerHints(Map.of(), () -> MetadataImage.EMPTY, raft::leader), node -> joiningNode);
+                raft,
+                new ControllerHints(Map.of(), () -> MetadataImage.EMPTY, raft::leader),
+                node -> joiningNode,
+                () -> {});
     }
 
     @AfterEach

@@ -213,6 +213,13 @@ public final class ClusterBackup implements AutoCloseable {
         return Collections.unmodifiableNavigableMap(nodes);
     }
 
+    /** The voters when the cluster was copied, by node id. */
+    List<Voter> voters() {
+        return newest.voter().voters().stream()
+                .sorted(Comparator.comparingInt(Voter::id))
+                .toList();
+    }
+
     public String clusterId() {
         return image().clusterId();
     }

@@ -1,20 +1,22 @@
 package io.flotilla.server.backup;
 
-import com.google.common.collect.Iterables;
 import com.google.common.primitives.Longs;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.quorum.raft.config.Voter;
 import io.flotilla.quorum.raft.storage.DurableFiles;
 import io.flotilla.quorum.raft.storage.StoragePreflight;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.VotersFile;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Optional;
 
 /**
  * Fills the empty directories of one stopped node from a backup. Every refusal precedes the first change. After an
@@ -69,12 +71,13 @@ public final class NodeRestore {
 
     /**
      * Restores this node's part of a whole cluster. A node that is not in the backup gets no logs, and a controller
-     * that is not in controller.quorum.voters gets no metadata.
+     * that is not a voter gets no metadata.
      *
      * @param generation the same on every node, and above any that the cluster has had
-     * @return whether the backup has this node
+     * @param keepVoters whether the voters are those of the backup, instead of controller.quorum.voters
+     * @return notes for the operator
      */
-    public boolean withCluster(int generation) throws IOException {
+    public List<String> withCluster(int generation, boolean keepVoters) throws IOException {
         try (ClusterBackup cluster = ClusterBackup.open(backup)) {
             checkCluster(cluster.clusterId());
             checkGeneration(generation, cluster.generation());
@@ -82,26 +85,58 @@ public final class NodeRestore {
             if (manifest != null) {
                 checkLogDirs(manifest);
             }
-            refuseRunningControllers();
+            List<Voter> voters = keepVoters ? cluster.voters() : configuredVoters();
+            Optional<Voter> own = self(voters);
+            if (own.isPresent()) {
+                checkAddress(own.get());
+            }
+            refuseRunningControllers(voters);
             begin(directories.all(), Integer.toString(generation));
             if (manifest != null) {
                 extractLogs(manifest);
             }
-            if (config.controller() && !config.joinsQuorum()) {
-                List<Voter> voters = new TreeMap<>(config.quorum().voters())
-                        .entrySet().stream()
-                                .map(voter -> new Voter(
-                                        voter.getKey(),
-                                        voter.getValue().host(),
-                                        voter.getValue().port()))
-                                .toList();
+            if (!keepVoters) { // a copy of the cluster at other addresses must not contact the original
+                for (Path directory : directories.logs) {
+                    Files.deleteIfExists(directory.resolve(VotersFile.NAME));
+                }
+            }
+            if (own.isPresent()) {
                 cluster.formatVoter(directories.metadata.orElseThrow(), config.nodeId(), voters, generation);
             }
             if (Files.isWritable(folder)) {
                 DurableFiles.replace(usedGenerationFile(), generation + "\n");
             }
             finish(directories.all());
-            return manifest != null;
+            List<String> notes = new ArrayList<>();
+            if (manifest == null && config.broker()) {
+                notes.add("The backup has no folder for this node, so it starts without logs.");
+            }
+            if (config.controller() && !voters.equals(cluster.voters())) {
+                notes.add("The backup has the voters " + cluster.voters() + ", but controller.quorum.voters is "
+                        + voters + ". To use the former, restore every node with --keep-voters.");
+            }
+            return notes;
+        }
+    }
+
+    private List<Voter> configuredVoters() {
+        return config.quorum().voters().entrySet().stream()
+                .map(voter -> new Voter(
+                        voter.getKey(),
+                        voter.getValue().host(),
+                        voter.getValue().port()))
+                .sorted(Comparator.comparingInt(Voter::id))
+                .toList();
+    }
+
+    private Optional<Voter> self(List<Voter> voters) {
+        return voters.stream().filter(voter -> voter.id() == config.nodeId()).findFirst();
+    }
+
+    private void checkAddress(Voter own) throws IOException {
+        if (!config.controller() || !config.raftEndpoint().equals(new Endpoint(own.host(), own.port()))) {
+            throw new IOException("the backup has the voter " + own + ", but this node is not a controller at that"
+                    + " address; omit --keep-voters, and set controller.quorum.voters on every voter");
         }
     }
 
@@ -148,9 +183,10 @@ public final class NodeRestore {
     }
 
     /** Running voters would find the restored quorum, and stop in its favour. */
-    private void refuseRunningControllers() throws IOException {
-        for (Endpoint controller : Iterables.concat(
-                config.quorum().controllers(), config.quorum().voters().values())) {
+    private void refuseRunningControllers(List<Voter> voters) throws IOException {
+        List<Endpoint> controllers = new ArrayList<>(config.quorum().controllers());
+        voters.forEach(voter -> controllers.add(new Endpoint(voter.host(), voter.port())));
+        for (Endpoint controller : controllers) {
             if (isListening(controller)) {
                 throw new IOException("a controller is running at " + controller
                         + "; stop all nodes to restore the whole cluster, or use --rejoin to restore only this node");

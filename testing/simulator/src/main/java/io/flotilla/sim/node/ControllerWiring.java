@@ -71,7 +71,8 @@ final class ControllerWiring {
         MetadataFeed feed = new MetadataFeed(
                 new FeedConfig(20 + random.nextInt(200), 1 << 20, 1 + random.nextInt(20), 1 << 16),
                 feedLoop,
-                () -> member[0].isReady() ? hints.active() : Optional.empty());
+                () -> member[0].isReady() ? hints.active() : Optional.empty(),
+                () -> hints.endpoints(env.settings().voters()));
         metadata.follow(feed);
         metadata.follow(active);
         voter = new Voter(

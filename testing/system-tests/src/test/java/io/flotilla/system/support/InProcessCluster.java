@@ -45,7 +45,8 @@ public final class InProcessCluster extends LocalCluster<InProcessNode>
                 layout,
                 Path.of("target", "fixtures", UUID.randomUUID().toString()).toAbsolutePath());
         for (int id : layout.ids()) {
-            Map<String, String> properties = layout.properties(id, home(id), false);
+            Map<String, String> properties =
+                    layout.properties(id, home(id), !layout.initialVoters().contains(id));
             properties.put("offsets.topic.num.partitions", "1");
             properties.putAll(overrides);
             put(id, newNode(properties));
