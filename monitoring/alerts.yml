@@ -17,6 +17,13 @@ groups:
         annotations:
           summary: "No metadata changes or leader elections are possible"
           runbook: docs/operate/monitoring.md#no-active-controller
+      - alert: FlotillaVoterDown
+        expr: max by (job) (flotilla_quorum_voter_count - flotilla_quorum_live_voter_count) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} voters do not respond; another failure may stop the metadata quorum"
+          runbook: docs/operate/monitoring.md#voter-down
       - alert: FlotillaOfflinePartitions
         expr: sum by (job) (flotilla_offline_partitions_count) > 0
         for: 1m

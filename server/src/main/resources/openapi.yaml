@@ -1026,7 +1026,8 @@ components:
         node_id: {type: integer}
         endpoint: {type: string}
         log_end_index: {type: integer, format: int64}
-        lag: {type: integer, format: int64}
+        lag: {type: integer, format: int64, description: Entries behind the leader; -1 if unknown.}
+        unresponsive: {type: boolean, description: The node has not responded to the leader recently.}
         last_contact_ms: {type: integer, format: int64, description: How long ago the leader last heard from the node; -1 if unknown.}
     NewestRecords:
       type: object

@@ -3,7 +3,7 @@ import { logIn, loginHeaders } from "./login.js";
 
 /** @typedef {{reason: string, message: string}} Failure */
 /** @typedef {{id: number, endpoint: string, rack: string, fenced: boolean, shutting_down: boolean, cordoned: boolean}} Broker */
-/** @typedef {{node_id: number, endpoint: string, lag: number, last_contact_ms: number}} Voter */
+/** @typedef {{node_id: number, endpoint: string, lag: number, last_contact_ms: number, unresponsive: boolean}} Voter */
 /** @typedef {{cluster_id: string, brokers: Broker[], quorum?: {leader_id: number, voters: Voter[]}, quorum_error?: Failure}} Cluster */
 /** @typedef {{name: string, partition_count: number, replication_factor: number, offline_partitions: number, under_replicated_partitions: number}} ListedTopic */
 /** @typedef {{index: number, leader: number, leader_epoch: number, replicas: number[], isr: number[], adding: number[]}} Partition */

@@ -59,7 +59,7 @@ export function showOverview(page) {
 }
 
 /** The active controller hears from a live follower several times a second. @param {Voter} voter */
-const isSilent = (voter) => voter.last_contact_ms > SILENT_MS;
+const isSilent = (voter) => voter.unresponsive || voter.last_contact_ms > SILENT_MS;
 
 /** @param {Cluster} cluster */
 const isLeaderless = ({ quorum_error: error }) => error !== undefined && error.reason !== "CLUSTER_AUTHORIZATION_FAILED";
@@ -87,7 +87,7 @@ function summarize(cluster, topics, health, stats) {
   const under = sum((topic) => topic.under_replicated_partitions);
   const fenced = cluster.brokers.filter((broker) => broker.fenced).length;
   const leaderless = isLeaderless(cluster);
-  const silent = (cluster.quorum?.voters ?? []).filter((voter) => isSilent(voter) && !cluster.brokers.some(({ id }) => id === voter.node_id)).length;
+  const silent = (cluster.quorum?.voters ?? []).filter((voter) => isSilent(voter) && !cluster.brokers.some(({ id, fenced }) => id === voter.node_id && fenced)).length;
   const problems = [
     leaderless && "no active controller",
     silent > 0 && `${plural(silent, "controller")} down`,

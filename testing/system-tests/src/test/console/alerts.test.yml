@@ -1,6 +1,23 @@
 # Alerts that take too long to provoke on a live cluster. Run with: promtool test rules alerts.test.yml
 rule_files: [../../../../../monitoring/alerts.yml]
 tests:
+  - name: a voter that is down for 10 minutes, across a controller failover
+    interval: 1m
+    input_series:
+      - {series: 'flotilla_quorum_voter_count{job="flotilla",instance="a"}', values: 3x2 stale}
+      - {series: 'flotilla_quorum_live_voter_count{job="flotilla",instance="a"}', values: 2x2 stale}
+      - {series: 'flotilla_quorum_voter_count{job="flotilla",instance="b"}', values: _x3 3x10}
+      - {series: 'flotilla_quorum_live_voter_count{job="flotilla",instance="b"}', values: _x3 2x6 3x3}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: FlotillaVoterDown, exp_alerts: []}
+      - eval_time: 6m
+        alertname: FlotillaVoterDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: flotilla}
+            exp_annotations:
+              summary: 1 voters do not respond; another failure may stop the metadata quorum
+              runbook: docs/operate/monitoring.md#voter-down
+      - {eval_time: 11m, alertname: FlotillaVoterDown, exp_alerts: []}
   - name: a transaction that stays open for 20 minutes
     interval: 1m
     input_series:

@@ -127,7 +127,11 @@ final class AdminMessages {
                 message.getMaxFollowerLag(),
                 message.getMetadataRevision(),
                 message.getVotersList().stream().map(AdminMessages::node).toList(),
-                message.getObserversList().stream().map(AdminMessages::node).toList());
+                message.getObserversList().stream().map(AdminMessages::node).toList(),
+                message.getVotersList().stream()
+                        .filter(voter -> !voter.getUnresponsive())
+                        .map(QuorumNode::getNodeId)
+                        .toList());
     }
 
     private static QuorumDescription.Node node(QuorumNode message) {

@@ -9,6 +9,7 @@ import java.util.List;
  * @param highWatermark the Raft commit index
  * @param maxFollowerLag the lag of the slowest voter, in entries
  * @param metadataRevision the leader's metadata revision
+ * @param liveVoters the ids of the voters that respond to the leader; all voters if it is older than version 0.4.0
  */
 public record QuorumDescription(
         String clusterId,
@@ -18,7 +19,30 @@ public record QuorumDescription(
         long maxFollowerLag,
         long metadataRevision,
         List<Node> voters,
-        List<Node> observers) {
-    /** A quorum member, with its lag in entries. */
+        List<Node> observers,
+        List<Integer> liveVoters) {
+    /** A quorum whose voters are all live. */
+    public QuorumDescription(
+            String clusterId,
+            int leaderId,
+            long leaderEpoch,
+            long highWatermark,
+            long maxFollowerLag,
+            long metadataRevision,
+            List<Node> voters,
+            List<Node> observers) {
+        this(
+                clusterId,
+                leaderId,
+                leaderEpoch,
+                highWatermark,
+                maxFollowerLag,
+                metadataRevision,
+                voters,
+                observers,
+                voters.stream().map(Node::id).toList());
+    }
+
+    /** A quorum member, with its lag in entries; -1 if it has not responded to this leader. */
     public record Node(int id, String endpoint, long logEndIndex, long lag) {}
 }

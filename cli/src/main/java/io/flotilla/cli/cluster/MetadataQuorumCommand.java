@@ -156,7 +156,8 @@ public final class MetadataQuorumCommand {
                 .row("MaxFollowerLag:", quorum.maxFollowerLag())
                 .row("CurrentVoters:", ids(quorum.voters()))
                 .row("CurrentObservers:", ids(quorum.observers()))
-                .row("MetadataRevision:", quorum.metadataRevision());
+                .row("MetadataRevision:", quorum.metadataRevision())
+                .row("LiveVoters:", quorum.liveVoters().toString());
     }
 
     private static Table replication(QuorumDescription quorum) {

@@ -18,6 +18,9 @@ final class Members {
 
     private static final long UNKNOWN = -1;
 
+    /** A member stays live through a shorter pause, however short the election timeout is. */
+    private static final long SILENCE_MS_MIN = 5_000;
+
     private Members() {}
 
     /** Sorted by node id. */
@@ -27,11 +30,14 @@ final class Members {
             commits.put(info.getServer().getId().toStringUtf8(), info.getCommitIndex());
         }
         Map<String, Follower> followers = followers(division.getInfo());
+        long silenceMs = Math.max(
+                SILENCE_MS_MIN,
+                RaftSettings.electionTimeoutMsMax(division.getRaftServer().getProperties()));
         String self = division.getId().toString();
         Map<Integer, MemberProgress> members = new TreeMap<>();
         followers.forEach((id, follower) -> {
             Voter node = Voter.parse(id + "@" + follower.endpoint());
-            members.put(node.id(), follower.progress(node, false, commits.getOrDefault(id, UNKNOWN)));
+            members.put(node.id(), follower.progress(node, false, commits.getOrDefault(id, UNKNOWN), silenceMs));
         });
         if (division.getInfo().isLeader()) {
             followers.put(self, new Follower("", division.getRaftLog().getNextIndex() - 1, 0));
@@ -40,7 +46,7 @@ final class Members {
             String id = peer.getId().toString();
             Voter voter = Peers.voter(peer);
             Follower follower = followers.getOrDefault(id, Follower.NO_CONTACT);
-            members.put(voter.id(), follower.progress(voter, true, commits.getOrDefault(id, UNKNOWN)));
+            members.put(voter.id(), follower.progress(voter, true, commits.getOrDefault(id, UNKNOWN), silenceMs));
         }
         return List.copyOf(members.values());
     }
@@ -48,8 +54,9 @@ final class Members {
     private record Follower(String endpoint, long matchIndex, long lastContactMs) {
         static final Follower NO_CONTACT = new Follower("", UNKNOWN, UNKNOWN);
 
-        MemberProgress progress(Voter voter, boolean votes, long commitIndex) {
-            return new MemberProgress(voter, votes, matchIndex, commitIndex, lastContactMs);
+        MemberProgress progress(Voter voter, boolean votes, long commitIndex, long silenceMs) {
+            return new MemberProgress(
+                    voter, votes, matchIndex, commitIndex, lastContactMs, matchIndex >= 0 && lastContactMs < silenceMs);
         }
     }
 

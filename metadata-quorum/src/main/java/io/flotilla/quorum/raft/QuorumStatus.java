@@ -25,6 +25,11 @@ public record QuorumStatus(
         return members.stream().filter(MemberProgress::votes).toList();
     }
 
+    /** The largest lag of a voter behind this index. One that has not responded to this leader lacks the whole log. */
+    public long maxVoterLag(long index) {
+        return voters().stream().mapToLong(voter -> index - voter.matchIndex()).reduce(0, Math::max);
+    }
+
     /** Non-voting nodes that replicate the log, such as a new voter that is catching up. Known only to the leader. */
     public List<MemberProgress> observers() {
         return members.stream().filter(member -> !member.votes()).toList();
@@ -37,6 +42,8 @@ public record QuorumStatus(
      * @param matchIndex the voter's log equals the leader's up to here; -1 where unknown (only the leader knows)
      * @param commitIndex the voter's own commit index as last heard; -1 where unknown
      * @param lastContactMs milliseconds since the leader last heard from the voter; -1 where unknown
+     * @param live whether it has accepted this leader's log, and has responded recently
      */
-    public record MemberProgress(Voter voter, boolean votes, long matchIndex, long commitIndex, long lastContactMs) {}
+    public record MemberProgress(
+            Voter voter, boolean votes, long matchIndex, long commitIndex, long lastContactMs, boolean live) {}
 }

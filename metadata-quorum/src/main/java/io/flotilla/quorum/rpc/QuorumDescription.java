@@ -48,7 +48,6 @@ public final class QuorumDescription {
                 .setLeaderEpoch(now.term())
                 .setHighWatermark(now.commitIndex())
                 .setMetadataRevision(metadata.image().revision());
-        long lagMax = 0;
         for (MemberProgress member : now.members()) {
             long lag = member.matchIndex() < 0 ? -1 : Math.max(0, end - member.matchIndex());
             QuorumNode.Builder node = QuorumNode.newBuilder()
@@ -56,14 +55,14 @@ public final class QuorumDescription {
                     .setEndpoint(member.voter().host() + ":" + member.voter().port())
                     .setLogEndIndex(member.matchIndex())
                     .setLag(lag)
-                    .setLastContactMs(member.lastContactMs());
+                    .setLastContactMs(member.lastContactMs())
+                    .setUnresponsive(!member.live());
             if (member.votes()) {
-                lagMax = Math.max(lagMax, lag);
                 response.addVoters(node);
             } else {
                 response.addObservers(node);
             }
         }
-        return response.setMaxFollowerLag(lagMax).build();
+        return response.setMaxFollowerLag(now.maxVoterLag(end)).build();
     }
 }

@@ -158,6 +158,31 @@ class MembershipTest {
     }
 
     @Test
+    void stoppedVoterIsNotLiveAndLacksTheWholeLogOfTheNextLeader() throws Exception {
+        try (Quorum quorum = Quorum.of(3, directory)) {
+            Member leader = quorum.leader();
+            List<Member> followers = quorum.followers();
+            Await.until("all are live", () -> live(quorum.leader()) == 3);
+
+            quorum.stop(followers.get(0));
+            Await.until("two are live", () -> live(quorum.leader()) == 2);
+
+            Member next = followers.get(1);
+            Await.until("the next leader lacks a response", () -> {
+                transfer(leader, next.id());
+                QuorumStatus status = next.raft().status();
+                return live(next) == 2 && status.maxVoterLag(status.commitIndex()) > status.commitIndex();
+            });
+        }
+    }
+
+    private static long live(Member leader) {
+        return leader.raft().status().voters().stream()
+                .filter(QuorumStatus.MemberProgress::live)
+                .count();
+    }
+
+    @Test
     void anotherVoterWithTheSameIdOrEndpointIsRefused() throws Exception {
         try (Quorum quorum = Quorum.of(1, directory)) {
             Voter self = quorum.config(1).voters().get(0);

@@ -200,9 +200,9 @@ final class ControllerNode implements AutoCloseable {
                 40,
                 40,
                 List.of(
-                        new MemberProgress(new Voter(1, "one", 9094), true, 42, 40, 0),
-                        new MemberProgress(new Voter(2, "two", 9094), true, 39, 38, 5),
-                        new MemberProgress(new Voter(3, "three", 9094), true, -1, -1, -1)));
+                        new MemberProgress(new Voter(1, "one", 9094), true, 42, 40, 0, true),
+                        new MemberProgress(new Voter(2, "two", 9094), true, 39, 38, 5, true),
+                        new MemberProgress(new Voter(3, "three", 9094), true, -1, -1, -1, false)));
     }
 
     @Override

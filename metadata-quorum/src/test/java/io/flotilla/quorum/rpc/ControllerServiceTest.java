@@ -226,7 +226,10 @@ class ControllerServiceTest {
         assertThat(quorum.getLeaderId()).isEqualTo(1);
         assertThat(quorum.getLeaderEpoch()).isEqualTo(1);
         assertThat(quorum.getHighWatermark()).isEqualTo(40);
-        assertThat(quorum.getMaxFollowerLag()).isEqualTo(3);
+        assertThat(quorum.getMaxFollowerLag()).isEqualTo(43);
+        assertThat(quorum.getVotersList())
+                .extracting(QuorumNode::getUnresponsive)
+                .containsExactly(false, false, true);
         assertThat(quorum.getVotersList()).extracting(QuorumNode::getLag).containsExactly(0L, 3L, -1L);
         assertThat(quorum.getMetadataRevision()).isEqualTo(controller.image().revision());
 

@@ -82,11 +82,14 @@ public final class ClusterMetrics implements MetricGroup {
         readings.gauge(
                 "quorum_max_follower_lag",
                 "Maximum replication lag of another controller, in Raft log entries.",
-                quorum.voters().stream()
-                        .filter(voter -> voter.matchIndex() >= 0)
-                        .mapToLong(MemberProgress::matchIndex)
-                        .map(match -> Math.max(0, quorum.commitIndex() - match))
-                        .max()
-                        .orElse(0));
+                quorum.maxVoterLag(quorum.commitIndex()));
+        readings.gauge(
+                "quorum_voter_count",
+                "Voters of the metadata quorum.",
+                quorum.voters().size());
+        readings.gauge(
+                "quorum_live_voter_count",
+                "Voters that respond to the active controller, including itself.",
+                quorum.voters().stream().filter(MemberProgress::live).count());
     }
 }

@@ -23,9 +23,9 @@ class ClusterMetricsTest {
             120,
             119,
             List.of(
-                    new MemberProgress(new Voter(1, "a", 1), true, 120, 120, 0),
-                    new MemberProgress(new Voter(2, "b", 1), true, 100, 99, 5),
-                    new MemberProgress(new Voter(3, "c", 1), true, -1, -1, -1)));
+                    new MemberProgress(new Voter(1, "a", 1), true, 120, 120, 0, true),
+                    new MemberProgress(new Voter(2, "b", 1), true, 100, 99, 5, true),
+                    new MemberProgress(new Voter(3, "c", 1), true, -1, -1, -1, false)));
 
     private static String page(boolean active, long appliedByAll) {
         return Pages.of(new ClusterMetrics(
@@ -50,8 +50,14 @@ class ClusterMetricsTest {
     @Test
     void lagGaugesReportTheSlowestNode() {
         assertThat(page(true, 38))
-                .contains("\nflotilla_metadata_apply_lag 2.0\n", "\nflotilla_quorum_max_follower_lag 20.0\n");
+                .contains("\nflotilla_metadata_apply_lag 2.0\n", "\nflotilla_quorum_max_follower_lag 121.0\n");
         assertThat(page(true, Long.MAX_VALUE)).contains("\nflotilla_metadata_apply_lag 0.0\n");
+    }
+
+    @Test
+    void voterThatNeverRespondedIsNotLive() {
+        assertThat(page(true, 38))
+                .contains("\nflotilla_quorum_voter_count 3.0\n", "\nflotilla_quorum_live_voter_count 2.0\n");
     }
 
     @Test
