@@ -13,7 +13,8 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-releases=(c89dc943ae0d0f229878b40fe3aedb92caad2f3a fc2caed7ef73b779c80787a5d3e24b30a91502e3)
+releases=(c89dc943ae0d0f229878b40fe3aedb92caad2f3a fc2caed7ef73b779c80787a5d3e24b30a91502e3
+  4f9dc501f5f01ea2fa1e579d55ef235ec699c9a6)
 release=${releases[-1]}
 
 image=false

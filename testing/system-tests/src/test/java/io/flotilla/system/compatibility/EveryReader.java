@@ -68,7 +68,7 @@ final class EveryReader implements AutoCloseable {
         readers.put("a Read stub", this::read);
         readers.put("a Consume stub", this::consume);
         readers.put("the HTTP API", this::http);
-        for (String commit : List.of(Release.FIRST, Release.SECOND)) {
+        for (String commit : List.of(Release.FIRST, Release.SECOND, Release.THIRD)) {
             URLClassLoader loader = Release.of(commit).clientLoader();
             releases.add(loader);
             var read = loader.loadClass(JavaClientReader.class.getName())

@@ -32,6 +32,9 @@ final class ReleasedData implements AutoCloseable {
     static final String SECURITY = "security.txt";
     static final Duration TIMEOUT = Duration.ofMinutes(2);
 
+    /** A topic that the dumps leave out, because its end moves when its transaction times out. */
+    static final String OPEN_TRANSACTION = "open-transaction";
+
     private final NodeProcess node;
     private final String endpoint;
     private final Admin admin;
@@ -54,6 +57,7 @@ final class ReleasedData implements AutoCloseable {
         properties.put("log.cleaner.backoff.ms", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.retention.minutes", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.topic.num.partitions", "2");
+        properties.put("transaction.state.log.num.partitions", "2");
         properties.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
         properties.put("super.users", "User:ANONYMOUS");
         properties.putAll(overrides);
@@ -90,7 +94,7 @@ final class ReleasedData implements AutoCloseable {
 
     List<String> topics() {
         return admin.listTopics().stream()
-                .filter(name -> !name.startsWith("__"))
+                .filter(name -> !name.startsWith("__") && !name.equals(OPEN_TRANSACTION))
                 .sorted()
                 .toList();
     }

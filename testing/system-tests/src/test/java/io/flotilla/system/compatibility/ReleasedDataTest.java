@@ -9,6 +9,7 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +24,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Starts this build on the data of an earlier release that was killed with SIGKILL; see {@link ReleasedDataWriter}. */
 @Tag("process")
-@Tag("smoke")
 class ReleasedDataTest {
     private static final Path FIXTURES = Path.of("src", "test", "resources", "released");
 
@@ -31,7 +31,7 @@ class ReleasedDataTest {
     Path home;
 
     @ParameterizedTest
-    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1"})
+    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1"})
     void releasedDataIsIntactAcceptsWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
             throws IOException {
         Path fixture = FIXTURES.resolve(release);
@@ -48,6 +48,12 @@ class ReleasedDataTest {
                             && entry.value().equals("3145728"));
             assertThat(data.admin().describeFeatures().level()).isEqualTo(level);
             assertThat(data.security()).isEqualTo(security);
+            var coordinators = new ReleasedCoordinators(data);
+            if (level >= FeatureRange.KV) {
+                assertThat(coordinators.state())
+                        .isEqualTo(Files.readAllLines(fixture.resolve(ReleasedCoordinators.STATE)));
+                coordinators.assertWorkResumes();
+            }
             assertProducerContinuesAt(data, producerId, 2);
             assertEveryTopicTakesAWrite(data);
             assertGroupResumes(data);
@@ -61,6 +67,7 @@ class ReleasedDataTest {
                     ReleasedData.TIMEOUT,
                     () -> data.topics().contains("new"));
             var content = data.content();
+            List<String> state = level >= FeatureRange.KV ? coordinators.state() : List.of();
             data.node().stop();
             data.node().start();
             data.awaitReady();
@@ -68,6 +75,9 @@ class ReleasedDataTest {
             assertThat(data.content()).containsExactlyElementsOf(content);
             assertThat(data.configs()).containsAll(configs);
             assertThat(data.security()).isEqualTo(security);
+            if (level >= FeatureRange.KV) {
+                assertThat(coordinators.state()).isEqualTo(state);
+            }
             assertProducerContinuesAt(data, producerId, 3);
             assertEveryTopicTakesAWrite(data);
             // Expected after kill -9: "trimmed" has one replica and acknowledges without an fsync.

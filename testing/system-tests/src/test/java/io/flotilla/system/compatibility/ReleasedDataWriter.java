@@ -70,6 +70,8 @@ public final class ReleasedDataWriter {
         try (var data = new ReleasedData(home, Map.of("message.max.bytes", "4096"))) {
             data.awaitReady();
             afterSnapshot(data);
+            var coordinators = new ReleasedCoordinators(data);
+            coordinators.write();
             try (var member = new Consumer(data.config(Map.of(
                             "group.id", "live", "auto.offset.reset", "earliest", "enable.auto.commit", "false")));
                     var classic = new KafkaConsumer<>(
@@ -93,6 +95,7 @@ public final class ReleasedDataWriter {
                 Files.write(fixture.resolve(ReleasedData.CONTENT), data.content());
                 Files.write(fixture.resolve(ReleasedData.CONFIGS), data.configs());
                 Files.write(fixture.resolve(ReleasedData.SECURITY), data.security());
+                Files.write(fixture.resolve(ReleasedCoordinators.STATE), coordinators.state());
                 data.node().kill();
             }
         }
