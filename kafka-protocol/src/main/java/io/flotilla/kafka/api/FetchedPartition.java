@@ -88,10 +88,12 @@ final class FetchedPartition {
     }
 
     void onFailure(FlotillaError error) {
-        // Only clients that fetch from followers expect OFFSET_NOT_AVAILABLE.
-        Errors code = error.code() == ErrorCode.OFFSET_NOT_AVAILABLE && !rack.isEmpty()
-                ? Errors.OFFSET_NOT_AVAILABLE
-                : KafkaErrors.ofFetch(error, version);
+        if (error.code() == ErrorCode.OFFSET_NOT_AVAILABLE && error.leader().isPresent()) {
+            // The offset is above the log end of an in-sync follower, and so above the high watermark.
+            response.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
+            return;
+        }
+        Errors code = KafkaErrors.ofFetch(error, version);
         if (code == Errors.NOT_LEADER_OR_FOLLOWER
                 && !rack.isEmpty()
                 && wanted.leaderEpoch == Partition.ANY_EPOCH

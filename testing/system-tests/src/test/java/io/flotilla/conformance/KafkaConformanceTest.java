@@ -27,7 +27,7 @@ class KafkaConformanceTest {
     @Test
     void transcriptBelowMinIsrMatchesKafka() throws Exception {
         var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 2), false);
-        try (InProcessCluster cluster = InProcessCluster.of(layout, Map.of("broker.rack", "zone"))) {
+        try (InProcessCluster cluster = InProcessCluster.of(layout, Map.of("broker.rack", MinIsrScript.RACK))) {
             var script = new MinIsrScript(cluster.start().node(2)::shutDown);
 
             assertThat(script.runAgainst(cluster.address(1))).containsExactlyElementsOf(script.expected());

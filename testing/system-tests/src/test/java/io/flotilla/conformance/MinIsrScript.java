@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -22,10 +25,12 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * Which produce error takes precedence below min ISR, and the leader epochs that ListOffsets returns after a failover.
- * Unlike other scripts, it needs brokers 1 and 2, and stops broker 2.
+ * Fetches from a follower, which produce error takes precedence below min ISR, and the leader epochs that ListOffsets
+ * returns after a failover. Unlike other scripts, it needs brokers 1 and 2, and stops broker 2.
  */
 public final class MinIsrScript extends KafkaScript {
+    static final String RACK = "zone";
+
     private static final String TOPIC = "min-isr";
     private static final String FAILOVER = "min-isr-failover";
 
@@ -49,6 +54,14 @@ public final class MinIsrScript extends KafkaScript {
         Await.until("broker 2 stores a batch", TIMEOUT, () -> error(second, FAILOVER, plain) == Errors.NONE);
         Await.until("broker 1 stores a batch", TIMEOUT, () -> error(bootstrap, TOPIC, idempotent(1, 0)) == Errors.NONE);
         produce("a gap with a full ISR", idempotent(1, 2));
+        Await.until(
+                "the follower serves the batch", TIMEOUT, () -> fetch(second, 0).highWatermark() == 1);
+        for (long offset : List.of(1L, 2L, 1_000L)) {
+            PartitionData fetched = fetch(second, offset);
+            transcript.add("a fetch from the follower at offset " + offset + ": " + Errors.forCode(fetched.errorCode())
+                    + ", high watermark " + fetched.highWatermark() + ", preferred replica "
+                    + fetched.preferredReadReplica());
+        }
 
         stopSecondBroker.run();
         Await.until("the ISR has shrunk", TIMEOUT, () -> error(bootstrap, TOPIC, plain) == Errors.NOT_ENOUGH_REPLICAS);
@@ -90,6 +103,19 @@ public final class MinIsrScript extends KafkaScript {
             transcript.add("ListOffsets after a failover, " + what + ": " + Errors.forCode(found.errorCode())
                     + " offset " + found.offset() + " of the " + (found.leaderEpoch() == 0 ? "first" : "current")
                     + " epoch");
+        }
+    }
+
+    private static PartitionData fetch(String broker, long offset) {
+        try (var socket = new KafkaSocket(broker)) {
+            var request = KafkaRequests.fetch(TOPIC, Uuid.ZERO_UUID, offset).setRackId(RACK);
+            return socket.call(request, 11, FetchResponseData.class)
+                    .responses()
+                    .get(0)
+                    .partitions()
+                    .get(0);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -354,7 +354,8 @@ public final class FollowerReplica implements ReplicaRole {
                     : epoch;
         }
         if (params.offset() > context.log().logEnd()) {
-            return errors.notReplicated(params.offset(), context.log().logEnd());
+            return errors.notReplicated(params.offset(), context.log().logEnd())
+                    .withLeader(unavailableError().leader().orElseThrow());
         }
         return consumerFetches != null && consumerFetches.isFull()
                 ? errors.overloaded("fetches", context.settings().pendingFetchesMax())
