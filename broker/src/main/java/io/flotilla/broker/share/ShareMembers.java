@@ -29,9 +29,9 @@ public final class ShareMembers {
     /** How long a new coordinator readmits members, from the first heartbeat that it gets. */
     static final long READMIT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-    /** After any error, Kafka's client sends its whole subscription. After this one, it also keeps its assignment. */
+    /** After this error, Kafka's clients keep their assignment, and send their whole subscription. */
     private static final FlotillaError RESEND = FlotillaError.notApplied(
-            ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the new coordinator needs the member's subscription");
+            ErrorCode.COORDINATOR_NOT_AVAILABLE, "the new coordinator needs the member's subscription");
 
     private final GroupQuota.Resource quota;
     private final Map<String, Group> groups = new TreeMap<>();

@@ -75,7 +75,7 @@ class ShareMembersTest {
         assertThat(quota.memberBytes().used()).isZero();
         groups = load();
 
-        assertThat(heartbeat("b", epoch, null).error().code()).isEqualTo(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+        assertThat(heartbeat("b", epoch, null).error().code()).isEqualTo(ErrorCode.COORDINATOR_NOT_AVAILABLE);
         assertThat(heartbeat("b", epoch, JOBS).value().epoch()).isEqualTo(epoch);
         nowNanos += ShareMembers.READMIT_NANOS;
         assertThat(heartbeat("a", 1, JOBS).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);

@@ -91,7 +91,7 @@ public final class KafkaErrors {
         if (error.code() == ErrorCode.UNRELEASED_INSTANCE_ID && error.retryAfterMs() > 0) {
             return Errors.COORDINATOR_LOAD_IN_PROGRESS; // a new coordinator still waits for the old member
         }
-        return error.code() == ErrorCode.POLICY_VIOLATION ? Errors.GROUP_MAX_SIZE_REACHED : ofCoordinator(error);
+        return error.code() == ErrorCode.POLICY_VIOLATION ? Errors.GROUP_MAX_SIZE_REACHED : ofGroup(error);
     }
 
     /** The Java client throws on COORDINATOR_LOAD_IN_PROGRESS in a SyncGroup response. */
@@ -100,8 +100,15 @@ public final class KafkaErrors {
         return code == Errors.COORDINATOR_LOAD_IN_PROGRESS ? Errors.REBALANCE_IN_PROGRESS : code;
     }
 
-    /** Java clients before 3.9 throw on COORDINATOR_NOT_AVAILABLE in an OffsetFetch response. */
     public static Errors ofOffsetFetch(FlotillaError error) {
+        return ofGroup(error);
+    }
+
+    /**
+     * Avoids COORDINATOR_NOT_AVAILABLE. Java clients before 3.9 throw on it in an OffsetFetch response, and sarama
+     * fails a join without looking for another coordinator.
+     */
+    private static Errors ofGroup(FlotillaError error) {
         Errors code = ofCoordinator(error);
         return code == Errors.COORDINATOR_NOT_AVAILABLE ? Errors.NOT_COORDINATOR : code;
     }

@@ -23,10 +23,11 @@ class KafkaErrorsTest {
     @ParameterizedTest
     @EnumSource(
             names = {"OVERLOADED", "COORDINATOR_LOAD_IN_PROGRESS", "COORDINATOR_NOT_AVAILABLE", "REQUEST_TIMED_OUT"})
-    void syncGroupAndOffsetFetchGetOnlyCodesThatTheJavaConsumerHandles(ErrorCode code) {
+    void groupRequestsGetOnlyCodesThatTheJavaConsumerAndSaramaRetry(ErrorCode code) {
         FlotillaError error = FlotillaError.notApplied(code, "");
 
-        assertThat(KafkaErrors.ofSyncGroup(error)).isIn(Errors.REBALANCE_IN_PROGRESS, Errors.COORDINATOR_NOT_AVAILABLE);
+        assertThat(KafkaErrors.ofSyncGroup(error)).isIn(Errors.REBALANCE_IN_PROGRESS, Errors.NOT_COORDINATOR);
+        assertThat(KafkaErrors.ofMembership(error)).isIn(Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.NOT_COORDINATOR);
         assertThat(KafkaErrors.ofOffsetFetch(error)).isIn(Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.NOT_COORDINATOR);
     }
 
