@@ -10,10 +10,11 @@ import io.flotilla.broker.log.disk.DiskProbe;
 import io.flotilla.broker.log.disk.FileDisk;
 import io.flotilla.broker.log.disk.OpenFileCache;
 import io.flotilla.broker.log.disk.SyncWatch;
-import io.flotilla.broker.log.producer.ProducerLimits;
+import io.flotilla.broker.log.producer.ProducerStateBudget;
 import io.flotilla.broker.log.scrub.LogScrubber;
 import io.flotilla.broker.log.scrub.ReplicaComparator;
 import io.flotilla.broker.log.scrub.ScrubScheduler;
+import io.flotilla.broker.log.segment.IndexBudget;
 import io.flotilla.broker.worker.Workers;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
@@ -21,9 +22,11 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.CleanerConfig;
 import io.flotilla.server.config.FileDescriptors;
 import io.flotilla.server.config.LogDefaults;
+import io.flotilla.server.config.LogMemory;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.metrics.DirectoryMetrics;
 import io.flotilla.server.metrics.DiskProbeMetrics;
+import io.flotilla.server.metrics.LogMemoryMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.OpenFileMetrics;
 import java.nio.file.Path;
@@ -62,6 +65,8 @@ final class LogDirectories implements AutoCloseable {
     private final DiskProbes probes;
     private final SyncWatch syncs;
     private final OpenFileCache openFiles;
+    private final ProducerStateBudget producers;
+    private final IndexBudget indexes;
     private final Workers workers;
 
     private final ScheduledExecutorService mover;
@@ -69,7 +74,9 @@ final class LogDirectories implements AutoCloseable {
     /** Null until the log cleaners start. */
     private @Nullable SharedCleanerThrottle throttle;
 
-    private LogDirectories(SyncWatch syncs, OpenFileCache openFiles, NodeThreads threads) {
+    private LogDirectories(SyncWatch syncs, OpenFileCache openFiles, LogMemory memory, NodeThreads threads) {
+        this.producers = new ProducerStateBudget(memory.producers());
+        this.indexes = new IndexBudget(memory.indexBytes());
         this.probes = new DiskProbes(threads);
         this.syncs = syncs;
         this.openFiles = openFiles;
@@ -95,7 +102,11 @@ final class LogDirectories implements AutoCloseable {
         NodeConfig config = base.config;
         Clock clock = base.clock;
         int openFilesMax = FileDescriptors.forLogFiles(config.storage().openFilesMax(), FileDescriptors.limit());
-        LogDirectories opened = new LogDirectories(base.traffic.ofDisks(), new OpenFileCache(openFilesMax), threads);
+        LogDirectories opened = new LogDirectories(
+                base.traffic.ofDisks(),
+                new OpenFileCache(openFilesMax),
+                config.storage().memory(),
+                threads);
         try {
             for (Path path : config.storage().logDirs()) {
                 opened.add(
@@ -130,6 +141,8 @@ final class LogDirectories implements AutoCloseable {
         opened.all()
                 .forEach(directory -> opened.probes.start(
                         directory, clock, config.replication().sessionTimeoutMs()));
+        var unused = threads.single("producer-expiry")
+                .scheduleWithFixedDelay(() -> opened.producers.removeIdle(clock.expiryMs()), 0, 1, TimeUnit.SECONDS);
         opened.flushMetadataPositions(threads);
         opened.compact(config.storage().cleaner(), clock, threads);
         return opened;
@@ -206,16 +219,17 @@ final class LogDirectories implements AutoCloseable {
         }
     }
 
-    private static LogConfig logConfig(NodeConfig config) {
+    private LogConfig logConfig(NodeConfig config) {
         LogDefaults logs = config.storage().logs();
         return new LogConfig(
                 logs.segmentBytes(),
                 LogConfig.DEFAULT.indexIntervalBytes(),
-                ProducerLimits.DEFAULT.withExpirationMs(config.storage().producerExpirationMs()),
+                producers.limits(),
                 logs.segmentMs(),
                 new RetentionPolicy(logs.retentionMs(), logs.retentionBytes(), logs.deleteDelayMs()),
                 logs.compaction(),
-                logs.timestamps());
+                logs.timestamps(),
+                indexes);
     }
 
     /** A failed directory's replicas fail over. The node halts once every directory has failed. */
@@ -238,8 +252,11 @@ final class LogDirectories implements AutoCloseable {
     }
 
     MetricGroup metrics() {
-        List<MetricGroup> groups =
-                List.of(new DirectoryMetrics(all()), new DiskProbeMetrics(probes()), new OpenFileMetrics(openFiles));
+        List<MetricGroup> groups = List.of(
+                new DirectoryMetrics(all()),
+                new DiskProbeMetrics(probes()),
+                new OpenFileMetrics(openFiles),
+                new LogMemoryMetrics(producers, indexes));
         return readings -> groups.forEach(group -> group.read(readings));
     }
 

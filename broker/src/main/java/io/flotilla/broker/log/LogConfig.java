@@ -1,7 +1,9 @@
 package io.flotilla.broker.log;
 
 import io.flotilla.broker.log.producer.ProducerLimits;
+import io.flotilla.broker.log.segment.IndexBudget;
 import io.flotilla.model.image.LogSettings;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The effective configuration of a log.
@@ -9,6 +11,7 @@ import io.flotilla.model.image.LogSettings;
  * @param segmentBytes a segment rolls before exceeding this size; a single larger append is still accepted
  * @param indexIntervalBytes minimum distance between index entries
  * @param segmentMs a segment rolls before its timestamps would span more than this
+ * @param indexes shared by the logs of a broker; null for a log outside one
  */
 public record LogConfig(
         int segmentBytes,
@@ -17,7 +20,8 @@ public record LogConfig(
         long segmentMs,
         RetentionPolicy retention,
         CompactionRules compaction,
-        TimestampBounds timestamps) {
+        TimestampBounds timestamps,
+        @Nullable IndexBudget indexes) {
     public static final int SEGMENT_BYTES_MAX = LogSettings.SEGMENT_BYTES_MAX;
 
     private static final int BYTES_WORTH_COMPANIONS_MAX = 64 << 10;
@@ -45,7 +49,15 @@ public record LogConfig(
             long segmentMs,
             RetentionPolicy retention,
             CompactionRules compaction) {
-        this(segmentBytes, indexIntervalBytes, producers, segmentMs, retention, compaction, TimestampBounds.UNLIMITED);
+        this(
+                segmentBytes,
+                indexIntervalBytes,
+                producers,
+                segmentMs,
+                retention,
+                compaction,
+                TimestampBounds.UNLIMITED,
+                null);
     }
 
     /** No compaction. */
@@ -76,7 +88,8 @@ public record LogConfig(
                 rules.policy().compacts() ? Math.min(spanMs, rules.lagMsMax()) : spanMs, // roll within the maximum lag
                 retention.with(topic),
                 rules,
-                timestamps.with(topic));
+                timestamps.with(topic),
+                indexes);
     }
 
     /** Shutdown writes no index files if recovery would replay fewer bytes than this, which saves their fsyncs. */

@@ -266,6 +266,7 @@ public final class LogRecovery {
 
     /** Loads a segment from its index and scans the remainder. Returns the defect, if any. */
     private @Nullable String load(LogSegment segment, long followedAt, long start) {
+        segment.chargeIndexTo(storage.config().indexes());
         var summary = storedSummary(segment);
         if (summary != null && trusted(summary, segment, followedAt, start)) {
             segment.restore(summary, followedAt != ACTIVE);

@@ -18,6 +18,7 @@ public final class LogSegments {
         Invariant.check(!segments.isEmpty(), "log %s has no segment", storage.folder());
         this.storage = storage;
         this.segments = new ArrayList<>(segments);
+        segments.forEach(segment -> segment.chargeIndexTo(storage.config().indexes()));
     }
 
     LogSegment active() {
@@ -75,8 +76,10 @@ public final class LogSegments {
 
     private LogSegment create(long baseOffset) {
         folderChanges++;
-        return LogSegment.create(
+        var segment = LogSegment.create(
                 storage.disk(), storage.folder(), baseOffset, storage.config().indexIntervalBytes());
+        segment.chargeIndexTo(storage.config().indexes());
+        return segment;
     }
 
     /**
@@ -135,6 +138,7 @@ public final class LogSegments {
                 segments);
         segments.subList(first, first + old.size()).clear();
         segments.add(first, by);
+        by.chargeIndexTo(storage.config().indexes());
     }
 
     void release() {

@@ -66,6 +66,13 @@ public final class PartitionLog {
         this.stableOffset = lastStableOffset(Math.min(highWatermark, logEnd));
         this.pendingDeletion = new SegmentsPendingDeletion(storage, logStart, this::offsets, () -> config.retention());
         this.compaction = new CompactionState(this, storage, indexFiles, () -> config);
+        producers.attach();
+    }
+
+    private void setProducers(ProducerState next) {
+        producers.detach();
+        producers = next;
+        next.attach();
     }
 
     /** Applies the topic's overrides, effective from the next append or retention check. */
@@ -219,7 +226,9 @@ public final class PartitionLog {
     /** Takes over the epochs and producer state of a move's source log, since they also cover deleted batches. */
     public void inherit(PartitionLog original) {
         epochs = original.epochs;
+        var replayed = producers;
         producers = original.producers;
+        original.producers = replayed; // closing the source releases its state
         original.segments.all().forEach(LogSegment::markReplaced);
     }
 
@@ -347,7 +356,7 @@ public final class PartitionLog {
                 indexFiles.setBytesUncovered(storage.config().indexFilesThresholdBytes()); // its index was deleted
                 epochs.truncateTo(cut.end());
                 if (!producers.isUnaffectedByTruncation(cut.end())) {
-                    producers = ProducerStateLoader.upTo(storage, segments.all(), cut.end());
+                    setProducers(ProducerStateLoader.upTo(storage, segments.all(), cut.end()));
                 }
                 uncommittedMarkers.truncateTo(cut.end());
                 logEnd = cut.end();
@@ -373,7 +382,7 @@ public final class PartitionLog {
                 : ProducerState.decode(
                         producerSnapshot.duplicate(), storage.config().producers());
         if (adopted != null) {
-            producers = adopted;
+            setProducers(adopted);
             storage.health().runOrFail(() -> {
                 DirectoryHealth.runIfSpace(() -> IndexFiles.writeSnapshot(storage, offset, adopted));
                 return offset;
@@ -392,7 +401,7 @@ public final class PartitionLog {
             epochs.clear();
             uncommittedMarkers.truncateTo(0);
             stableOffset = offset;
-            producers = new ProducerState(storage.config().producers());
+            setProducers(new ProducerState(storage.config().producers()));
             logStart = offset;
             logEnd = offset;
             indexFiles.setBytesUncovered(0);
@@ -523,6 +532,7 @@ public final class PartitionLog {
 
     /** Closes the files without syncing. */
     public void close() {
+        producers.detach();
         pendingDeletion.close();
         compaction.close(segments);
         segments.release();

@@ -9,11 +9,12 @@ import io.flotilla.broker.log.producer.ProducerLimits;
 import io.flotilla.broker.log.producer.ProducerState;
 import io.flotilla.broker.log.producer.SequenceCheckResult;
 import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.record.BatchRegion;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -88,12 +89,17 @@ class TransactionalLogTest {
         assertThat(log.lastStableOffset(log.logEnd())).isEqualTo(log.logEnd() - 1);
     }
 
+    private SequenceCheckResult admit(long producerId, long nowMs) {
+        return log.producers()
+                .admit(BatchRegion.of(data(producerId, 0, 0, "k=v")), CallContext.internal("test"), nowMs);
+    }
+
     @Test
     void fencedProducersAreEvictedFirstAndOpenTransactionsNever() {
         append(data(1, 0, 0, "open=1"));
         append(Batches.from(2, 0, 0, 1));
         for (long id = 100; id < 100 + 3 * RestartableLog.PRODUCERS_MAX; id++) {
-            assertThat(log.producers().checkCapacity(Set.of(id), 1_000)).isEqualTo(SequenceCheckResult.ACCEPT);
+            assertThat(admit(id, 1_000)).isEqualTo(SequenceCheckResult.ACCEPT);
             append(data(id, 0, 0, "k=v"));
             end(log, id, true);
         }
@@ -109,8 +115,7 @@ class TransactionalLogTest {
             append(data(id, 0, 0, "k=v"));
         }
 
-        assertThat(log.producers().checkCapacity(Set.of(999L), Long.MAX_VALUE / 2))
-                .isInstanceOf(SequenceCheckResult.TooManyProducers.class);
+        assertThat(admit(999L, Long.MAX_VALUE / 2)).isInstanceOf(SequenceCheckResult.TooManyProducers.class);
     }
 
     @Test

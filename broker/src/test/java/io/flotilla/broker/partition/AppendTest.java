@@ -331,7 +331,7 @@ class AppendTest {
         assertThat(rejected.error().retryAfterMs()).isPositive();
         assertThat(rejected.error().message())
                 .contains(producersMax + " producers")
-                .contains("producer.id.expiration.ms");
+                .contains("producer.state.min.idle.ms");
         assertThat(partition
                         .produce(Acks.ALL, TestBatches.idempotent(0, 0, 1))
                         .get()

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class PublishShard {
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** Equals the default producer.id.expiration.ms, so partitions can evict a shard's id before it gets a new one. */
+    /** Long, because each new shard takes another producer id, whose state partitions keep. */
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private record WriterKey(long producerId, @Nullable TransactionalProducer transaction, PartitionId partition) {}

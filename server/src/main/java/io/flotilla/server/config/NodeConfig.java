@@ -106,7 +106,6 @@ public record NodeConfig(
     /**
      * The settings of the partition logs and their threads.
      *
-     * @param producerExpirationMs how long the state of an idle producer is kept
      * @param recoveryThreads per directory, for recovery at startup and fsyncs at shutdown
      * @param freeBytesMin with less free space, a directory rejects new records; 0 disables the check
      * @param openFilesMax open files across all directories; 0 derives it from the descriptor limit
@@ -114,7 +113,7 @@ public record NodeConfig(
     public record Storage(
             List<Path> logDirs,
             LogDefaults logs,
-            int producerExpirationMs,
+            LogMemory memory,
             int partitionLoops,
             int recoveryThreads,
             long freeBytesMin,
@@ -266,7 +265,7 @@ public record NodeConfig(
         return new Storage(
                 logDirs,
                 LogDefaults.of(properties),
-                properties.number(ServerKey.PRODUCER_ID_EXPIRATION_MS),
+                LogMemory.of(properties),
                 loops(properties),
                 properties.number(ServerKey.NUM_RECOVERY_THREADS_PER_DATA_DIR),
                 properties.longNumber(ServerKey.LOG_FREE_BYTES_MIN),

@@ -363,12 +363,28 @@ public enum ServerKey {
             "86400000",
             ValueCheck.between(100, Integer.MAX_VALUE),
             "delay between scrubs of a log directory; the first starts within a minute of startup"),
+    LOG_INDEX_MEMORY_MAX_BYTES(
+            "log.index.memory.max.bytes",
+            "0",
+            ValueCheck.between(0, 1L << 50),
+            "heap for the segment indexes of all replicas, raised to at least 64 KiB; 0 means 1/32 of the heap"),
     PRODUCER_ID_EXPIRATION_MS(
             "producer.id.expiration.ms",
-            "600000",
-            ValueCheck.between(1_000, Integer.MAX_VALUE),
-            "minimum time an idle producer's state is kept for deduplication; must exceed every "
+            "86400000",
+            ValueCheck.between(1_000, Long.MAX_VALUE),
+            "idle time after which a partition forgets a producer without an open transaction; must exceed every "
                     + "producer's delivery.timeout.ms"),
+    PRODUCER_STATE_MAX_BYTES(
+            "producer.state.max.bytes",
+            "0",
+            ValueCheck.between(0, 1L << 50),
+            "heap for the producer state of all replicas, raised to at least 64 KiB; 0 means 1/8 of the heap"),
+    PRODUCER_STATE_MIN_IDLE_MS(
+            "producer.state.min.idle.ms",
+            "60000",
+            ValueCheck.between(0, Integer.MAX_VALUE),
+            "when producer state is full, a leader rejects new producers rather than evict one that has been idle "
+                    + "for less than this"),
     MESSAGE_MAX_BYTES("message.max.bytes", "1048588", ValueCheck.between(1024, 16 << 20), "maximum record batch size"),
     UNCLEAN_LEADER_ELECTION_ENABLE(
             "unclean.leader.election.enable",

@@ -20,10 +20,11 @@ import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.time.Clock;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,7 +144,7 @@ final class CleanerTask {
                         expiryMs,
                         rules.deleteRetentionMs(),
                         log.compaction().markerCleanupOffset()),
-                retainedProducerBatches(segments)::contains);
+                retainedProducerBatches(segments));
         write(segments.stream().filter(segment -> segment.baseOffset() < end).toList(), filter);
         if (abortReason != null) {
             return CleanerStats.aborted(abortReason);
@@ -185,17 +186,18 @@ final class CleanerTask {
     }
 
     /** Base offsets of the batches needed to rebuild the producer state at the end of the range. */
-    private Set<Long> retainedProducerBatches(List<LogSegment> segments) {
-        var offsets = new HashSet<Long>();
+    private LongPredicate retainedProducerBatches(List<LogSegment> segments) {
+        var offsets = LongStream.builder();
         ProducerStateLoader.upTo(
                         log.compaction().storage(),
                         segments,
                         segments.get(segments.size() - 1).nextOffset())
                 .forEach((id, entry) -> {
-                    offsets.addAll(entry.baseOffsets());
+                    entry.baseOffsets().forEach(offsets::add);
                     offsets.add(entry.markerOffset());
                 });
-        return offsets;
+        long[] sorted = offsets.build().sorted().toArray();
+        return offset -> Arrays.binarySearch(sorted, offset) >= 0;
     }
 
     /** Fills the offset map and returns the first offset that it does not cover. */

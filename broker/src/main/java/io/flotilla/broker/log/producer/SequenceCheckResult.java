@@ -22,8 +22,8 @@ public sealed interface SequenceCheckResult {
     /** The producer is unknown and its sequence does not start at 0. */
     record UnknownProducer(long producerId, int baseSequence) implements SequenceCheckResult {}
 
-    /** Adding the producer would evict one that has not expired. */
-    record TooManyProducers(ProducerLimits limits, long retryAfterMs) implements SequenceCheckResult {}
+    /** Adding the producer would evict one that may still retry. The reason names the limit and remedy. */
+    record TooManyProducers(String reason) implements SequenceCheckResult {}
 
     /** The producer is fenced by a newer epoch. */
     record InvalidEpoch(long producerId, int producerEpoch, int currentEpoch) implements SequenceCheckResult {}

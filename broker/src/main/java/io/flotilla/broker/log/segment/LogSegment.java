@@ -34,18 +34,21 @@ public final class LogSegment {
     private final VerifiedRanges loadedRanges = new VerifiedRanges();
     private final SegmentTail tail = new SegmentTail();
 
-    /** Null for a rolled segment that was not read recently. */
-    private volatile @Nullable OffsetIndex index;
+    /** Empty for a rolled segment that was not read recently. */
+    private final CachedIndex cachedIndex = new CachedIndex();
+
+    /** Held while the index is read from disk, so that loops need not wait for this segment's own lock. */
+    private final Object loadLock = new Object();
 
     private volatile MarkerIndex.Bounds markers = MarkerIndex.Bounds.NONE;
     /** Whether the index was used since the last idle check. */
     private volatile boolean indexUsed;
 
-    /** Guarded by this: the time of the last idle check that found the index in use. */
-    private long idleSinceNanos;
+    /** The time of the last idle check that found the index in use. */
+    private volatile long idleSinceNanos;
 
-    /** Guarded by this: the index file is unusable, so the rebuilt index is never evicted. */
-    private boolean indexRebuilt;
+    /** The index file is unusable, so the rebuilt index is never evicted. */
+    private volatile boolean indexRebuilt;
 
     /** The index file was found unusable and has not been rewritten yet. */
     private volatile boolean indexFileInvalid;
@@ -92,7 +95,7 @@ public final class LogSegment {
         this.folder = folder;
         this.baseOffset = baseOffset;
         this.indexIntervalBytes = indexIntervalBytes;
-        this.index = new OffsetIndex(indexIntervalBytes);
+        cachedIndex.set(new OffsetIndex(indexIntervalBytes), false);
         this.nextOffset = baseOffset;
         this.exists = exists;
     }
@@ -189,7 +192,7 @@ public final class LogSegment {
             return;
         }
         try {
-            var known = index;
+            var known = cachedIndex.get();
             var stored = known == null ? storedSummary() : null; // not cached: every segment of a log may need this
             var positions = stored == null ? index() : stored.index();
             var cursor = new BatchCursor(file(), positions.positionAtOrBelow(Integer.MAX_VALUE), sizeBytes);
@@ -211,42 +214,55 @@ public final class LogSegment {
         return maxTimestampOffset;
     }
 
-    /** The caller must hold a reference to the segment. */
+    /** Counts the index against the budget until the last reference to the segment is released. */
+    public void chargeIndexTo(@Nullable IndexBudget budget) {
+        cachedIndex.chargeTo(budget);
+    }
+
+    /** The next call may return a sparser index. The caller must hold a reference to the segment. */
     public OffsetIndex index() {
         if (!indexUsed) {
             indexUsed = true;
         }
-        var known = index;
+        var known = cachedIndex.get();
         return known == null ? loadIndex() : known;
     }
 
     /** Evicts the index of an idle rolled segment if it can be reloaded from its file. Any thread. */
-    synchronized void dropIdleIndex(long nowNanos) {
-        if (indexUsed) {
+    void dropIdleIndex(long nowNanos) {
+        boolean used = indexUsed;
+        if (used) {
             indexUsed = false;
             idleSinceNanos = nowNanos;
-        } else if (index != null
-                && nowNanos - idleSinceNanos >= IDLE_NANOS
+        }
+        boolean drops = nowNanos - idleSinceNanos >= IDLE_NANOS || (!used && cachedIndex.areTooMany(markers.aborts()));
+        if (hasIndexInMemory()
+                && (drops || cachedIndex.awaitsFile())
                 && !replaced
                 && !indexRebuilt
                 && disk.exists(indexPath())) {
-            index = null;
+            cachedIndex.markStored();
+            if (drops) {
+                cachedIndex.evictIfStored();
+            }
         }
     }
 
     public boolean hasIndexInMemory() {
-        return index != null;
+        return cachedIndex.get() != null;
     }
 
-    private synchronized OffsetIndex loadIndex() {
-        var loaded = index;
-        if (loaded == null) {
-            var summary = checkIndexFile();
-            indexRebuilt = summary == null;
-            loaded = summary == null ? rebuildIndex() : summary.index();
-            index = loaded;
+    private OffsetIndex loadIndex() {
+        synchronized (loadLock) {
+            var loaded = cachedIndex.get();
+            if (loaded == null) {
+                var summary = checkIndexFile();
+                indexRebuilt = summary == null;
+                loaded = summary == null ? rebuildIndex() : summary.index();
+                cachedIndex.set(loaded, summary != null);
+            }
+            return loaded;
         }
-        return loaded;
     }
 
     /** Reads the index file; null if it is missing or unreadable, in which case it is rebuilt. */
@@ -289,9 +305,11 @@ public final class LogSegment {
     }
 
     /** Ends an attempt to rewrite the index file. A failed one is repeated after the next check. */
-    public synchronized void onIndexRepairEnded(boolean rewritten) {
-        indexFileInvalid = false;
-        indexRebuilt &= !rewritten;
+    public void onIndexRepairEnded(boolean rewritten) {
+        synchronized (loadLock) {
+            indexFileInvalid = false;
+            indexRebuilt &= !rewritten;
+        }
     }
 
     private OffsetIndex rebuildIndex() {
@@ -320,11 +338,8 @@ public final class LogSegment {
 
     /** Updates the index and bounds for the next batch in the file. */
     public void indexBatch(BatchView batch) {
-        index().maybeAppend((int) (batch.baseOffset() - baseOffset), sizeBytes, maxTimestampMs);
-        if (batch.isControl()) {
-            index().markers().maybeAppend(batch);
-            markers = index().markers().bounds();
-        }
+        markers =
+                cachedIndex.append(index(), batch, (int) (batch.baseOffset() - baseOffset), sizeBytes, maxTimestampMs);
         firstMs = sizeBytes == 0 ? timeOf(batch) : firstMs;
         if (batch.appendTimeMs() > maxAppendMs) {
             maxAppendMs = batch.appendTimeMs();
@@ -337,7 +352,7 @@ public final class LogSegment {
         sizeBytes += batch.sizeBytes();
     }
 
-    /** Whether a non-empty region can be appended without rolling for size, time or relative offset overflow. */
+    /** Whether a non-empty region can be appended without rolling for size, time, aborts or offset overflow. */
     public boolean fits(BatchRegion batches, int segmentBytes, long segmentMs) {
         if (sizeBytes == 0) {
             return true;
@@ -350,6 +365,7 @@ public final class LogSegment {
         }
         return (long) sizeBytes + batches.sizeBytes() <= segmentBytes
                 && lastOffset - baseOffset <= Integer.MAX_VALUE
+                && !cachedIndex.areTooMany(markers.aborts())
                 && !spans(segmentMs, newestMs);
     }
 
@@ -370,7 +386,7 @@ public final class LogSegment {
     /** Truncates at a batch boundary. The caller resets the maximum timestamp. */
     public void truncateTo(int position, long offset) {
         file().truncate(position);
-        index = index().truncatedTo(position, offset);
+        cachedIndex.set(index().truncatedTo(position, offset), false);
         markers = index().markers().bounds();
         sizeBytes = position;
         nextOffset = offset;
@@ -391,7 +407,7 @@ public final class LogSegment {
     /** Clears the in-memory state before a rescan. */
     public void reset() {
         restoredAppendMs = NO_TIMESTAMP;
-        index = new OffsetIndex(indexIntervalBytes);
+        cachedIndex.set(new OffsetIndex(indexIntervalBytes), false);
         markers = MarkerIndex.Bounds.NONE;
         sizeBytes = 0;
         nextOffset = baseOffset;
@@ -403,7 +419,7 @@ public final class LogSegment {
         if (maxAppendMs == NO_TIMESTAMP && summary.sizeBytes() > 0) {
             restoredAppendMs = NOT_LOADED;
         }
-        index = finished ? null : summary.index();
+        cachedIndex.set(finished ? null : summary.index(), finished);
         markers = summary.index().markers().bounds();
         firstMs = NO_TIMESTAMP;
         sizeBytes = summary.sizeBytes();
@@ -448,6 +464,9 @@ public final class LogSegment {
     public synchronized void release() {
         Invariant.check(refCount > 0, "%s is released more often than retained", path());
         refCount--;
+        if (refCount == 0) {
+            cachedIndex.chargeTo(null);
+        }
         if (refCount == 0 && file != null) {
             file.close();
             file = null;
@@ -507,7 +526,8 @@ public final class LogSegment {
     }
 
     /** Opens the file and index before a swap reuses their names, so existing references stay readable. */
-    public synchronized void detach() {
+    public void detach() {
+        cachedIndex.pin();
         var unusedIndex = index();
         var unusedFile = file();
         replaced = true;
@@ -515,6 +535,7 @@ public final class LogSegment {
 
     /** Called when the log has moved to another directory. */
     public void markReplaced() {
+        cachedIndex.pin();
         replaced = true;
     }
 

@@ -41,6 +41,10 @@ public final class MarkerIndex {
         return bounds;
     }
 
+    long heapBytes() {
+        return (long) aborts.length * Long.BYTES;
+    }
+
     /** A copy of the aborts, by marker offset. */
     public List<Abort> aborts() {
         return IntStream.range(0, bounds.aborts())

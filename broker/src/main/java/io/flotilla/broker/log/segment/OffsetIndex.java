@@ -6,6 +6,7 @@ import java.util.Arrays;
 /** The sparse offset and time index of a segment, rebuildable from it. One writer, concurrent readers. */
 public final class OffsetIndex {
     static final int ENTRY_BYTES = 16;
+    static final int THINNED_CAPACITY_MIN = 32;
 
     private static final int FIRST_CAPACITY = 8;
 
@@ -136,6 +137,31 @@ public final class OffsetIndex {
             cut.maybeAppend(current.relativeOffsets[i], current.positions[i], current.newestBeforeMs[i]);
         }
         return cut;
+    }
+
+    /**
+     * A copy with this capacity. A quarter holds the last entries, which most reads use, and up to half the first entry
+     * of each stretch of the segment. Stretches are powers of two, so that thinning again keeps the gaps even.
+     */
+    OffsetIndex thinnedTo(int capacity) {
+        var thinned = new OffsetIndex(intervalBytes, markers);
+        thinned.entries = new Entries(capacity);
+        var current = entries;
+        int[] positions = current.positions;
+        int shift = 0;
+        while (positions[count - 1] >> shift >= capacity / 2) {
+            shift++;
+        }
+        for (int i = 0; i < count; i++) {
+            if (i == 0 || i >= count - capacity / 4 || positions[i] >> shift != positions[i - 1] >> shift) {
+                thinned.maybeAppend(current.relativeOffsets[i], positions[i], current.newestBeforeMs[i]);
+            }
+        }
+        return thinned;
+    }
+
+    int capacity() {
+        return entries.positions.length;
     }
 
     public int count() {

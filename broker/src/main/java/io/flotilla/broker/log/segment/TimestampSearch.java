@@ -96,8 +96,9 @@ final class TimestampSearch {
     /** The segment's largest batch timestamp, from the index and the batches after its last entry. */
     private long newestMsOf(int number) {
         var segment = view.segment(number);
-        int from = segment.index().positionAtOrBelow(upper - 1 - segment.baseOffset());
-        long newestMs = segment.index().maxTimestampBefore(from);
+        OffsetIndex index = segment.index();
+        int from = index.positionAtOrBelow(upper - 1 - segment.baseOffset());
+        long newestMs = index.maxTimestampBefore(from);
         var reader = view.reader(number, from);
         while (reader.advance() && reader.batch().baseOffset() < upper) {
             newestMs = Math.max(newestMs, reader.wholeBatch().maxTimestampMs());

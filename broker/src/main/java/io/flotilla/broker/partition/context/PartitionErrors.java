@@ -185,14 +185,8 @@ public final class PartitionErrors {
                             + ", whose first sequence must be 0, not " + unknown.baseSequence());
         }
         if (sequenceCheck instanceof SequenceCheckResult.TooManyProducers full) {
-            return notApplied(
-                            ErrorCode.OVERLOADED,
-                            "partition " + partition + " has reached its limit of "
-                                    + full.limits().max()
-                                    + " producers, all active within producer.id.expiration.ms "
-                                    + full.limits().expirationMs()
-                                    + "; retry later, and reuse producers")
-                    .withRetryAfterMs(Math.min(full.retryAfterMs(), LONG_BACKOFF_MS));
+            return notApplied(ErrorCode.OVERLOADED, "partition " + partition + ": " + full.reason())
+                    .withRetryAfterMs(LONG_BACKOFF_MS);
         }
         if (sequenceCheck instanceof SequenceCheckResult.InvalidEpoch old) {
             return notApplied(

@@ -60,7 +60,6 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -141,12 +140,11 @@ public final class LeaderReplica implements ReplicaRole {
      * appends nothing, and the original may already be committed.
      */
     private void appendValid(AppendRequest request, BatchValidator.Valid valid, AppendCallback callback) {
-        long expiryMs = context.services().clock().expiryMs();
         BatchRegion batches = BatchRegion.of(request.batches());
         AppendRequest.Sparse sparse = request.sparse();
         SequenceCheckResult sequenceCheck = sparse == null
-                ? checkSequence(request, batches, expiryMs)
-                : context.log().producers().checkSparse(batches, sparse.previous(), expiryMs);
+                ? checkSequence(request, batches)
+                : context.log().producers().checkSparse(batches, sparse.previous());
         if (sparse != null && sequenceCheck instanceof SequenceCheckResult.Retry retry) {
             // Only the committed log proves that a batch is stored, or that it never will be.
             AppendCallback lookup = new SparseRetry(context, request, callback);
@@ -173,18 +171,18 @@ public final class LeaderReplica implements ReplicaRole {
         }
     }
 
-    private SequenceCheckResult checkSequence(AppendRequest request, BatchRegion batches, long nowMs) {
-        SequenceCheckResult sequenceCheck = context.log().producers().check(batches, nowMs);
+    private SequenceCheckResult checkSequence(AppendRequest request, BatchRegion batches) {
+        SequenceCheckResult sequenceCheck = context.log().producers().check(batches);
         AppendRequest.KafkaOrigin kafka = request.kafka();
         if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
                 && request.transaction() != null
                 && !request.transaction().verifyOnly()) {
             return new SequenceCheckResult.OutOfOrder(unknown.producerId(), 0, unknown.baseSequence()); // a new epoch
         }
-        if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
+        if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer
                 && kafka != null
                 && kafka.mayStartAtAnySequence().getAsBoolean()) {
-            return context.log().producers().checkCapacity(Set.of(unknown.producerId()), nowMs);
+            return SequenceCheckResult.ACCEPT;
         }
         return sequenceCheck;
     }
@@ -318,9 +316,17 @@ public final class LeaderReplica implements ReplicaRole {
             return context.errors()
                     .sequence(new SequenceCheckResult.OutOfOrder(unknown.producerId(), 0, unknown.baseSequence()));
         }
-        return sequenceCheck instanceof SequenceCheckResult.Accept
+        SequenceCheckResult result = sequenceCheck instanceof SequenceCheckResult.Accept
+                ? context.log()
+                        .producers()
+                        .admit(
+                                BatchRegion.of(request.batches()),
+                                request.context(),
+                                context.services().clock().expiryMs())
+                : sequenceCheck;
+        return result instanceof SequenceCheckResult.Accept
                 ? null
-                : context.errors().sequence(sequenceCheck);
+                : context.errors().sequence(result);
     }
 
     private AppendResult result(long baseOffset, long lastOffset, long appendTimeMs, boolean duplicate) {

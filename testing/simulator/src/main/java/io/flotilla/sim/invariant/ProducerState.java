@@ -68,7 +68,7 @@ public final class ProducerState implements Predicate {
                 boolean sparse = !javaProducers.contains(batch.producerId());
                 SequenceCheckResult verdict = sparse
                         ? log.producers()
-                                .checkSparse(BatchRegion.of(batch.view().entry()), SparseSequence.NONE, 0)
+                                .checkSparse(BatchRegion.of(batch.view().entry()), SparseSequence.NONE)
                         : log.producers().check(batch.view());
                 check(
                         verdict.equals(

@@ -1,5 +1,6 @@
 package io.flotilla.sim.node;
 
+import io.flotilla.broker.log.producer.ProducerStateBudget;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.ServerProperties;
@@ -30,7 +31,8 @@ public record NodeSettings(
         boolean scrub,
         long freeBytesMin,
         int groupPartitions,
-        boolean cleans) {
+        boolean cleans,
+        ProducerStateBudget.Settings producers) {
     public static final String CLUSTER_ID = "simulated";
 
     private static final int SEGMENT_BYTES_MIN = 1_500;
@@ -38,6 +40,30 @@ public record NodeSettings(
     public NodeSettings {
         nodes = List.copyOf(nodes);
         voters = List.copyOf(voters);
+    }
+
+    /** No producer expires or is evicted. */
+    public NodeSettings(
+            List<Integer> nodes,
+            List<Integer> voters,
+            int disks,
+            int loops,
+            int segmentBytes,
+            boolean scrub,
+            long freeBytesMin,
+            int groupPartitions,
+            boolean cleans) {
+        this(
+                nodes,
+                voters,
+                disks,
+                loops,
+                segmentBytes,
+                scrub,
+                freeBytesMin,
+                groupPartitions,
+                cleans,
+                new ProducerStateBudget.Settings(1L << 30, 0, Long.MAX_VALUE));
     }
 
     /** Three to five nodes, three of them voters. */
@@ -94,28 +120,40 @@ public record NodeSettings(
 
     public NodeSettings withoutScrub() {
         return new NodeSettings(
-                nodes, voters, disks, loops, segmentBytes, false, freeBytesMin, groupPartitions, cleans);
+                nodes, voters, disks, loops, segmentBytes, false, freeBytesMin, groupPartitions, cleans, producers);
     }
 
     public NodeSettings withReserve(long bytes) {
-        return new NodeSettings(nodes, voters, disks, loops, segmentBytes, scrub, bytes, groupPartitions, cleans);
+        return new NodeSettings(
+                nodes, voters, disks, loops, segmentBytes, scrub, bytes, groupPartitions, cleans, producers);
     }
 
     public NodeSettings withGroups(int partitions) {
-        return new NodeSettings(nodes, voters, disks, loops, segmentBytes, scrub, freeBytesMin, partitions, cleans);
+        return new NodeSettings(
+                nodes, voters, disks, loops, segmentBytes, scrub, freeBytesMin, partitions, cleans, producers);
     }
 
     public NodeSettings withSmallestSegments() {
         return new NodeSettings(
-                nodes, voters, disks, loops, SEGMENT_BYTES_MIN, scrub, freeBytesMin, groupPartitions, cleans);
+                nodes,
+                voters,
+                disks,
+                loops,
+                SEGMENT_BYTES_MIN,
+                scrub,
+                freeBytesMin,
+                groupPartitions,
+                cleans,
+                producers);
     }
 
     public NodeSettings withLargerSegments() {
         return new NodeSettings(
-                nodes, voters, disks, loops, 8 * segmentBytes, scrub, freeBytesMin, groupPartitions, cleans);
+                nodes, voters, disks, loops, 8 * segmentBytes, scrub, freeBytesMin, groupPartitions, cleans, producers);
     }
 
     public NodeSettings withCleaning() {
-        return new NodeSettings(nodes, voters, disks, loops, segmentBytes, scrub, freeBytesMin, groupPartitions, true);
+        return new NodeSettings(
+                nodes, voters, disks, loops, segmentBytes, scrub, freeBytesMin, groupPartitions, true, producers);
     }
 }

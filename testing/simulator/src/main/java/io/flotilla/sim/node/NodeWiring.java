@@ -9,7 +9,7 @@ import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.InvalidLogDirectoryException;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.log.disk.DiskProbe;
-import io.flotilla.broker.log.producer.ProducerLimits;
+import io.flotilla.broker.log.producer.ProducerStateBudget;
 import io.flotilla.broker.log.scrub.LogScrubber;
 import io.flotilla.broker.log.scrub.ReplicaComparator;
 import io.flotilla.broker.log.scrub.ScrubScheduler;
@@ -84,6 +84,7 @@ public final class NodeWiring {
     private final List<LogDirectory> directories = new ArrayList<>();
     private final List<LoopDriver> loops = new ArrayList<>();
     private final StreamMemory streamMemory;
+    private final ProducerStateBudget producers;
     private @Nullable MemoryBudget budget;
     private @Nullable Broker broker;
     private @Nullable ControllerWiring controller;
@@ -94,6 +95,7 @@ public final class NodeWiring {
     NodeWiring(Node node) {
         this.node = node;
         this.env = node.env();
+        this.producers = new ProducerStateBudget(env.settings().producers());
         this.process = new OsProcess(env.world(), node.id(), node.delays(), node::skewMs);
         this.streamMemory = new StreamMemory(problem -> node.reportViolation(MEMORY_RELEASED, problem));
         process.afterwards(this::afterEvent);
@@ -107,6 +109,10 @@ public final class NodeWiring {
             return true;
         }
         return false;
+    }
+
+    public ProducerStateBudget producers() {
+        return producers;
     }
 
     OsProcess process() {
@@ -139,7 +145,7 @@ public final class NodeWiring {
                             new LogConfig(
                                     env.settings().segmentBytes(),
                                     INDEX_INTERVAL_BYTES,
-                                    ProducerLimits.DEFAULT,
+                                    producers.limits(),
                                     LogConfig.DEFAULT.segmentMs(),
                                     new RetentionPolicy(RETENTION_MS, RetentionPolicy.UNLIMITED, DELETE_DELAY_MS)),
                             env.settings().freeBytesMin()),
@@ -194,6 +200,7 @@ public final class NodeWiring {
         new TaskThread(process).every(RETENTION_CHECK_NANOS, () -> {
             if (!stopping) {
                 made.registry().all().forEach(Partition::deleteOldSegments);
+                producers.removeIdle(clock.expiryMs());
             }
         });
         new TaskThread(process).every(CHECKPOINT_NANOS, this::checkpoint);

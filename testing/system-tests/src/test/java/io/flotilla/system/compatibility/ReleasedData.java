@@ -54,6 +54,7 @@ final class ReleasedData implements AutoCloseable {
         properties.put("log.dirs", home.resolve("data").toString());
         properties.put("log.free.bytes.min", "1024"); // also the size of the incompressible ballast file
         properties.put("log.retention.ms", "-1");
+        properties.put("producer.id.expiration.ms", Long.toString(Long.MAX_VALUE));
         properties.put("log.cleaner.backoff.ms", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.retention.minutes", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.topic.num.partitions", "2");
