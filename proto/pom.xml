@@ -32,19 +32,35 @@
         <configuration>
           <protocVersion>${protobuf.version}</protocVersion>
           <sourceDirectories><sourceDirectory>src/main/proto</sourceDirectory></sourceDirectories>
-          <!-- ReferencePagesTest generates docs/reference/api.md from this file. -->
-          <outputDescriptorFile>${project.build.directory}/descriptors.binpb</outputDescriptorFile>
-          <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
-              <groupId>io.grpc</groupId>
-              <artifactId>protoc-gen-grpc-java</artifactId>
-              <version>${grpc.version}</version>
-              <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
         </configuration>
-        <executions><execution><goals><goal>generate</goal></goals></execution></executions>
+        <executions>
+          <execution>
+            <goals><goal>generate</goal></goals>
+            <configuration>
+              <binaryMavenPlugins>
+                <binaryMavenPlugin>
+                  <groupId>io.grpc</groupId>
+                  <artifactId>protoc-gen-grpc-java</artifactId>
+                  <version>${grpc.version}</version>
+                  <options>@generated=omit</options>
+                </binaryMavenPlugin>
+              </binaryMavenPlugins>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- An execution with descriptors is never incremental. If it wrote the sources, every build would compile all modules. -->
+            <id>descriptors</id>
+            <goals><goal>generate</goal></goals>
+            <configuration>
+              <javaEnabled>false</javaEnabled>
+              <failOnMissingTargets>false</failOnMissingTargets>
+              <incrementalCompilation>false</incrementalCompilation>
+              <!-- ReferencePagesTest generates docs/reference/api.md from this file. -->
+              <outputDescriptorFile>${project.build.directory}/descriptors.binpb</outputDescriptorFile>
+              <outputDescriptorIncludeSourceInfo>true</outputDescriptorIncludeSourceInfo>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>
