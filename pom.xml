@@ -100,6 +100,18 @@
     <h2.version>2.4.240</h2.version>
     <!-- Static checks; these versions run on JDK 17 and 25 alike. -->
     <error.prone.version>2.42.0</error.prone.version>
+    <!-- The warnings that point to bugs or dead code; scripts/check-warnings.sh makes them errors in new code. The rest
+         would double the compile time. The comments keep line breaks out of the argument. -->
+    <error.prone.warnings>-XepDisableAllWarnings -Xep:ArgumentSelectionDefectChecker:WARN -Xep:AssertionFailureIgnored:WARN <!--
+      -->-Xep:BadComparable:WARN -Xep:ByteBufferBackingArray:WARN -Xep:CatchAndPrintStackTrace:WARN -Xep:DefaultCharset:WARN <!--
+      -->-Xep:DoubleCheckedLocking:WARN -Xep:EmptyCatch:WARN -Xep:EqualsIncompatibleType:WARN -Xep:FallThrough:WARN <!--
+      -->-Xep:Finally:WARN -Xep:FutureReturnValueIgnored:WARN -Xep:InconsistentHashCode:WARN -Xep:IntLongMath:WARN <!--
+      -->-Xep:LockNotBeforeTry:WARN -Xep:LongDoubleConversion:WARN -Xep:MissingCasesInEnumSwitch:WARN -Xep:MissingOverride:WARN <!--
+      -->-Xep:ModifiedButNotUsed:WARN -Xep:ModifyCollectionInEnhancedForLoop:WARN -Xep:NarrowCalculation:WARN <!--
+      -->-Xep:NarrowingCompoundAssignment:WARN -Xep:NonAtomicVolatileUpdate:WARN -Xep:ObjectToString:WARN <!--
+      -->-Xep:OrphanedFormatString:WARN -Xep:ReferenceEquality:WARN -Xep:StreamResourceLeak:WARN -Xep:StringCaseLocaleUsage:WARN <!--
+      -->-Xep:SynchronizeOnNonFinalField:WARN -Xep:UnsynchronizedOverridesSynchronized:WARN -Xep:UnusedMethod:WARN <!--
+      -->-Xep:UnusedNestedClass:WARN -Xep:UnusedVariable:WARN -Xep:WaitNotInLoop:WARN</error.prone.warnings>
     <nullaway.version>0.14.3</nullaway.version>
     <checkstyle.version>12.3.1</checkstyle.version>
     <palantir.version>2.103.0</palantir.version>
@@ -288,7 +300,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Static checks. They take several times as long as the build itself; scripts/test.sh turns them on. -->
+      <!-- Static checks. They take several times as long as the build itself; scripts/test.sh can turn them on. -->
       <id>checks</id>
       <build>
         <plugins>
@@ -303,6 +315,8 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
+                <arg>-Xmaxwarns</arg>
+                <arg>10000</arg>
                 <!-- Each javac exits before the optimizing compiler pays off. -->
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:ReservedCodeCacheSize=128m</arg>
@@ -332,7 +346,7 @@
                 <id>default-compile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:MissingSummary:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                    <arg>-Xplugin:ErrorProne ${error.prone.warnings} -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
@@ -340,7 +354,7 @@
                 <id>default-testCompile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:NullAway:OFF</arg>
+                    <arg>-Xplugin:ErrorProne ${error.prone.warnings} -Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
