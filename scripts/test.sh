@@ -1,22 +1,25 @@
 #!/usr/bin/env bash
-# Runs the static checks, the unit tests, a few multi-process smoke tests and the compatibility checks, then prints the time
-# of each step, what it left out and one line of counts. This needs neither root nor a container engine. Only as root on
+# Runs the unit tests, Kafka conformance and a smoke test of each feature, on the build of build.sh or the quickstart. Then prints
+# the time of each step, what it left out and one line of counts. This needs neither root nor a container engine. Only as root on
 # Debian does it install missing tools.
 #
-# Usage: test.sh [--all | --share [N] [--list] | --fast] [--no-containers] [--minutes M] [--seeds N] [--mutants] [--kafka]
-#                [--packages] [--jdk DIR]
+# Usage: test.sh [--checks] [--compatibility] [--system] [--all | --share [N] [--list] | --fast] [--no-containers] [--minutes M]
+#                [--seeds N] [--mutants] [--kafka] [--packages] [--jdk DIR]
 #
-# The full suite adds the slow tests, all multi-process tests, the examples, the web console, the container tests and the simulator.
-# It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
+# The full suite includes the first three options, and adds the slow tests, all multi-process tests, the examples, the web console, the
+# container tests and the simulator. It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
+#   --checks         also the static checks: format, shellcheck, Checkstyle, Error Prone and NullAway; compiles everything again
+#   --compatibility  also compare the schema and the Java APIs with each release
+#   --system         also the other tests that start nodes in the test's JVM, and the architecture rules
 #   --all            everything: the full suite with every scenario and mutant, 360 seeds, --kafka, --packages and the quickstart
-#   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 12; default: from the commit hash)
+#   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 12; default: the one in .ci/share)
 #   --list           with --share, print what the share holds and run nothing
-#   --fast           leave out the smoke tests; overrides the options that select the full suite
+#   --fast           leave out the multi-process smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
 #   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 each for queues and keys
-#   --mutants        also check that the simulator catches known bugs, for three and a half minutes
+#   --mutants        also check that every known bug is caught (mutants.sh)
 #   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker, Flink and a comparison with a Kafka broker
 #   --packages       the full suite, then build the packages from the last commit and install them (check-packages.sh)
 #   --jdk DIR        build and test on the JDK (17 or later) in DIR
@@ -29,12 +32,16 @@ set -euo pipefail
 . "$FLOTILLA_SCRIPTS/lib/shares.sh"
 
 share='' list=false all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
+checks=false compatibility=false system=false
 while [ $# -gt 0 ]; do
   case "$1" in
+    --checks) checks=true; shift ;;
+    --compatibility) compatibility=true; shift ;;
+    --system) system=true; shift ;;
     --all) all=true full=true; shift ;;
     --share)
       full=true
-      if [[ ${2:--} == -* ]]; then share=$(share_of_commit); else share=$2; shift; fi
+      if [[ ${2:--} == -* ]]; then share=$(current_share); else share=$2; shift; fi
       shift
       ;;
     --list) list=true; shift ;;
@@ -56,8 +63,8 @@ while [ $# -gt 0 ]; do
 done
 
 if $fast; then all=false full=false share=''; fi
-$full || containers=false
-console=$full first_seed=1 scenarios='' selected_mutants=() mutant_options=()
+if $full; then checks=true compatibility=true system=true; else containers=false; fi
+console=$full first_seed=1 scenarios='' selected_mutants=()
 if [ -n "$share" ]; then
   ! $all || die "--all and --share exclude each other"
   if ! [[ $share =~ ^[1-9][0-9]?$ ]] || [ "$share" -gt "$SHARES" ]; then die "--share $share: must be a number, 1 to $SHARES"; fi
@@ -66,7 +73,6 @@ if [ -n "$share" ]; then
   kafka=true seeds=${seeds:-$((240 / SHARES))} first_seed=$((240 * (share - 1) / SHARES + 1))
   scenarios=$(sed -n 's/^scenario //p' <<<"$plan" | paste -sd, -)
   mapfile -t selected_mutants < <(sed -n 's/^mutant //p' <<<"$plan")
-  mutant_options=(--minutes 3 --least 1) # some take a hundred seeds; those that are left are reported as undecided
   grep -qx 'check console' <<<"$plan" || console=false
   if $containers && grep -qx 'check packages' <<<"$plan"; then with_packages=true; fi
 elif $list; then
@@ -74,8 +80,8 @@ elif $list; then
 elif $all; then
   kafka=true seeds=${seeds:-240} scenarios=all
   if $containers; then with_packages=true; fi
-  mapfile -t selected_mutants < <(all_mutants)
 fi
+if $all || $mutants; then mapfile -t selected_mutants < <(all_mutants); fi
 seeds=${seeds:-20}
 [[ $minutes =~ ^[0-9]+(\.[0-9]+)?$ ]] || die "--minutes $minutes: must be a number, 0.1 to 10"
 [[ $seeds =~ ^[1-9][0-9]*$ ]] || die "--seeds $seeds: must be a number, 1 or more"
@@ -118,7 +124,7 @@ lint_scripts() {
 
 # maven ARGUMENT...: runs Maven; the whole output goes to the log, modules, test classes and errors to the console.
 maven() {
-  mvn -B -ntp -Pchecks "$@" 2>&1 | tee -a "$log" | progress
+  mvn -B -ntp "$@" 2>&1 | tee -a "$log" | progress
 }
 
 # Filters Maven's output down to modules, test classes, errors and the messages of failed tests.
@@ -180,13 +186,16 @@ report_times() {
 }
 
 report_left_out() {
-  command -v shellcheck >/dev/null || say "left out: shellcheck, which is not installed"
+  $checks || say "left out: static checks (--checks)"
+  $compatibility || say "left out: compatibility with the releases (--compatibility)"
+  $system || say "left out: the other tests that start nodes, and the architecture rules (--system)"
+  ! $checks || command -v shellcheck >/dev/null || say "left out: shellcheck, which is not installed"
   if $fast; then say "left out: multi-process smoke tests"; fi
   $full || say "left out: slow tests, the full multi-process suite (with ssh hosts), the examples, the console, the simulator"
   $with_packages || say "left out: packages"
   grep '^left out: ' "$log" || true
   $containers || say "left out: container tests"
-  [ ${#selected_mutants[@]} -gt 0 ] || $mutants || say "left out: mutants"
+  [ ${#selected_mutants[@]} -gt 0 ] || say "left out: mutants"
   [ -z "$share" ] || say "left out: the other $((SHARES - 1)) shares of the long suites"
   if ! $all || ! $containers; then say "to run everything: scripts/test.sh --all"; fi
 }
@@ -248,8 +257,13 @@ check_format() {
 }
 
 build_and_test() {
-  local status=0 excluded=$PWD/target/other-shares.txt options=(-DskipProcessTests="$fast" -Dflotilla.kafka.ecosystem="$kafka")
-  $full || options+=('-Dtest.excluded.tags=process,chaos,slow' -Dtest.process.tags=smoke)
+  local status=0 excluded=$PWD/target/other-shares.txt options=(-Dflotilla.kafka.ecosystem="$kafka") tags='chaos,slow,process&!smoke'
+  if $fast; then tags+=,process; fi
+  if ! $system; then
+    tags+=,system
+    options+=('-Dtest.system.tags=smoke,unit')
+  fi
+  $full || options+=(-Dtest.excluded.tags="$tags" -DskipProcessTests)
   if $containers; then options+=(-DskipChaosTests=false -Dflotilla.chaos.minutes="$minutes"); fi
   [ -z "$scenarios" ] || options+=(-Dflotilla.chaos.scenarios="$scenarios")
   if [ -n "$share" ]; then
@@ -257,11 +271,17 @@ build_and_test() {
     { say '**/*$*'; long_classes | grep -vxFf <(sed -n 's/^class //p' <<<"$plan"); } >"$excluded"
     options+=(-Dsurefire.excludesFile="$excluded")
   fi
+  # Independent modules are built and tested in parallel, three at once, so that the broker does not wait for the quorum's or the
+  # client's tests. Process and container tests run last.
+  if ! $checks; then
+    # The test phase leaves the jars alone, from which the quickstart's cluster may be running.
+    maven -T 3 "${options[@]}" test
+    return
+  fi
   remove_unchecked_classes
-  # The format has its own step, because Maven would check it after the slowest tests. Independent modules are built
-  # and tested in parallel, three at once, so that the broker does not wait for the quorum's or the client's tests. Process
-  # and container tests run last.
-  maven -T 3 -Dspotless.check.skip=true "${options[@]}" verify || status=1
+  # The format has its own step, because Maven would check it after the slowest tests.
+  maven -T 3 -Pchecks -Dspotless.check.skip=true "${options[@]}" verify || status=1
+  scripts/check-warnings.sh "$log" || return
   touch "$checked"
   return $status
 }
@@ -279,7 +299,7 @@ checks_of_maven() { step "build and tests" build_and_test; }
 checks_of_jars() {
   read -r _ || held=false
   renice -n 19 -p "$BASHPID" >/dev/null
-  step "compatibility with the releases" logged scripts/check-compatibility.sh
+  if $compatibility; then step "compatibility with the releases" logged scripts/check-compatibility.sh; fi
   $full || return 0
   step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"
   step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
@@ -296,18 +316,19 @@ if [ -n "$share" ]; then
   say "share $share of $SHARES: $seeds simulator seeds from $first_seed, and"
   sed -E 's#^class .*/(.*)\.java#class \1#; s/^/    /' <<<"$plan"
 fi
-step "tools" install_tools
+if $checks; then step "tools" install_tools; else step "build" logged scripts/build.sh; fi
 if $full; then step "examples" logged scripts/check-examples.sh; fi
 if $containers; then step "container engine" start_engine; fi
-together checks_of_scripts checks_of_format
+if $checks; then together checks_of_scripts checks_of_format; fi
 together checks_of_maven checks_of_jars
 if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
 if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
-if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}" "${mutant_options[@]}"; fi
-# About half of them are caught in this time.
-if $mutants && ! $all; then step "mutants for 3.5 minutes" logged scripts/mutants.sh --minutes 3.5 --least 15; fi
+if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}"; fi
 if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
 report_times
 report_left_out
+if $held && [ "$share" = "$(current_share)" ]; then
+  say "once share $share has passed in CI, advance it: echo $((share % SHARES + 1)) >.ci/share"
+fi
 summary || held=false
 $held || die "some checks failed; see $log"

@@ -6,12 +6,8 @@ SHARES=12
 # Every share has these.
 fixed_classes='AuthorizationRulesTest|MixedEncodingsTest|ReleasedDataTest|ScenarioChaosTest' fixed_scenarios='kill-leader|power-loss'
 
-# The share of the checked-out commit, from 1.
-share_of_commit() {
-  local hash
-  hash=$(git -C "$FLOTILLA_ROOT" rev-parse HEAD) || die "--share needs a number outside a git checkout"
-  say $((16#${hash:0:7} % SHARES + 1))
-}
+# The share that CI runs, from 1. It is checked in, so that a share that failed runs again until it passes.
+current_share() { tr -d '[:space:]' <"$FLOTILLA_ROOT/.ci/share"; }
 
 # The slow, process and container test classes, as paths below src/test/java.
 long_classes() {

@@ -14,7 +14,8 @@
 
   <properties>
     <skipProcessTests>false</skipProcessTests>
-    <test.process.tags>process</test.process.tags>
+    <!-- The tests of the test phase; scripts/test.sh narrows them to "smoke" and "unit". -->
+    <test.system.tags>any()|none()</test.system.tags>
     <test.forks>2</test.forks>
   </properties>
 
@@ -41,12 +42,16 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <executions>
           <execution>
+            <id>default-test</id>
+            <configuration><groups>${test.system.tags}</groups></configuration>
+          </execution>
+          <execution>
             <!-- Process tests run after packaging, on the distribution that cli has assembled. -->
             <id>process-tests</id>
             <phase>integration-test</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <groups>${test.process.tags}</groups>
+              <groups>process</groups>
               <excludedGroups combine.self="override"/>
               <!-- Each test starts several JVMs. This one generates their load, and needs C2. -->
               <forkCount>1</forkCount>

@@ -23,6 +23,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Ratis pitfall: a follower acknowledges, without writing it, a request that starts at the same index as one that it is
  * still writing. The test acts as the leader and holds back the follower's fsync.
  */
+@Tag("system")
 class OverlappingAppendsTrapTest {
 
     private final CompletableFuture<Void> fsyncAllowed = new CompletableFuture<>();

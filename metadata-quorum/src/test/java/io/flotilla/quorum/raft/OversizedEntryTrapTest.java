@@ -7,10 +7,12 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis pitfall: an entry above the appender's 4 MiB limit makes the leader step down, even in a quorum of one. */
+@Tag("system")
 class OversizedEntryTrapTest {
 
     @TempDir

@@ -16,10 +16,12 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis pitfall: when it cannot bind its port, it calls System.exit, bypassing every catch and finally. */
+@Tag("system")
 class TakenPortTrapTest {
 
     private static final int MAIN_SURVIVED = 42;

@@ -6,12 +6,14 @@ import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Flotilla responds to each script of requests as Kafka 4.3 does. */
+@Tag("smoke")
 class KafkaConformanceTest {
     @RegisterExtension
     static final InProcessCluster NODE = InProcessCluster.ofNodes(

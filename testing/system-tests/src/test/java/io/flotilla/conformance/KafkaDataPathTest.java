@@ -31,12 +31,14 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Produce and Fetch results that depend on Flotilla's own limits, and so cannot be compared with Kafka's. */
+@Tag("smoke")
 class KafkaDataPathTest {
     private static final int MIB = 1 << 20;
 

@@ -25,6 +25,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -37,6 +38,7 @@ class KafkaTransactionsTest {
     private static final Duration POLL = Duration.ofMillis(50);
 
     @Test
+    @Tag("smoke")
     void readCommittedSkipsAnAbortedTransactionAndStopsAtAnOpenOne() {
         CLUSTER.createTopic("mixed", 1);
         try (var producer = producer("mixed", 60_000)) {

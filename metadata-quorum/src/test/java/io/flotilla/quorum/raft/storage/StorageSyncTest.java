@@ -20,10 +20,12 @@ import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the order of the JVM's actual fsyncs, Ratis's included, as Flight Recorder reports them. */
+@Tag("system")
 class StorageSyncTest {
     private static final String GROUP = "raft/" + NodeIdentity.initialQuorumId(Quorum.CLUSTER);
     private static final SnapshotPolicy NEVER = new SnapshotPolicy(1_000_000, Long.MAX_VALUE, 3_600_000, 0);

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,6 +34,7 @@ class QueueConsumerTest {
     static final FlotillaCluster CLUSTER = FlotillaCluster.inProcess().withConfig("offsets.topic.num.partitions", "1");
 
     @Test
+    @Tag("smoke")
     void releasedRecordComesAgainAndAcceptedOrRejectedOnesDoNot() {
         publish("types", 1, 3);
         try (QueueConsumer consumer = consumer("types", Map.of())) {

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -107,6 +108,7 @@ class GatewayIsolationTest {
     }
 
     @Test
+    @Tag("smoke")
     void aGroupCommitsPastAbortedRecordsAndTheLastMarker() {
         try (var stream = new ConsumeStream(client.channel(), subscribe())) {
             stream.awaitRecords(1);

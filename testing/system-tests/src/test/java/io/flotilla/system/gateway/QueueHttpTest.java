@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -48,6 +49,7 @@ class QueueHttpTest {
     }
 
     @Test
+    @Tag("smoke")
     void recordsAreReceivedAndEachReceiptGetsItsResult() throws Exception {
         CLUSTER.createTopic("jobs", 1);
         post(200, "/v1/topics/jobs/records", "{'records':[{'key':'k','value':'é'},{'value_base64':'/w=='}]}");

@@ -53,6 +53,7 @@ import java.util.concurrent.Future;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -85,6 +86,7 @@ class TransactTest {
     }
 
     @Test
+    @Tag("smoke")
     void recordsOfSeveralTopicsAreCommittedThroughAnyBroker() {
         create("orders", 3);
         create("payments", 1);

@@ -12,9 +12,11 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each violation that GroupHistory must report, and similar histories that it must accept. */
+@Tag("unit")
 class GroupHistoryTest {
     private static final int KEYS = 1;
     private static final int A = 1;

@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** flotilla kv, and the HTTP routes. JSON responses are validated against the served OpenAPI file. */
 @Timeout(120)
+@Tag("smoke")
 class KvToolsTest {
     @RegisterExtension
     static final FlotillaCluster CLUSTER = FlotillaCluster.inProcess().withConfig("http.api.enable", "true");

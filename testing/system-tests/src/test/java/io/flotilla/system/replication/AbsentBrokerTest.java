@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Topics and groups that are first used while one of three brokers is absent. The nodes run in the test's JVM. */
@@ -45,6 +46,7 @@ class AbsentBrokerTest {
     }
 
     @Test
+    @Tag("smoke")
     void topicsCreatedWhileABrokerIsDownReachAFullIsrWhenItReturns() {
         cluster.start();
         cluster.node(3).shutDown();

@@ -27,11 +27,13 @@ import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.AdminClient;
 import org.apache.kafka.common.message.MetadataRequestData;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node started from a Kafka server.properties with a SASL_SSL listener admits the same clients as Kafka. */
+@Tag("smoke")
 class SecureKafkaFileTest {
     private static final String OAUTH = "org.apache.kafka.common.security.oauthbearer.";
     private static final String SCRAM = "SCRAM-SHA-256";

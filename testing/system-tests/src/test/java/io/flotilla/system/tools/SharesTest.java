@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code scripts/test.sh --share N} runs one of 12 shards, called shares, which together cover every long suite. */
+@Tag("unit")
 class SharesTest {
     private static final List<String> ESSENTIAL = List.of(
             "class io/flotilla/system/security/AuthorizationRulesTest.java",
@@ -57,6 +59,16 @@ class SharesTest {
         assertThat(SHARES.stream().flatMap(List::stream).filter(suite -> !ESSENTIAL.contains(suite)))
                 .doesNotHaveDuplicates()
                 .containsAll(expected);
+    }
+
+    @Test
+    void ciRunsTheShareThatIsCheckedIn() throws Exception {
+        int share = Integer.parseInt(
+                Files.readString(Repository.ROOT.resolve(".ci/share")).strip());
+
+        Shell.Run listed = Shell.run(Map.of(), "'" + Repository.ROOT.resolve(".ci/run") + "' --list");
+
+        assertThat(listed.output().lines()).containsExactlyElementsOf(SHARES.get(share - 1));
     }
 
     @Test
