@@ -10,6 +10,7 @@ import io.flotilla.broker.rpc.LeaderHintInterceptor;
 import io.flotilla.broker.worker.Workers;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.api.ShareSessionCache;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
@@ -59,6 +60,7 @@ final class BrokerRole implements AutoCloseable {
 
     private final BrokerContext base;
     private final FetchSessionCache fetchSessions;
+    private final ShareSessionCache shareSessions = new ShareSessionCache();
     private final LogDirectories directories;
     private final Recovery recovery;
     private final NodeThreads threads;
@@ -217,6 +219,7 @@ final class BrokerRole implements AutoCloseable {
                 base.security.clients(listener),
                 converters,
                 fetchSessions,
+                shareSessions,
                 new ThrottledWarning(KafkaContext.class, base.clock));
     }
 

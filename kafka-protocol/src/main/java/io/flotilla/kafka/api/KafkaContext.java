@@ -45,6 +45,7 @@ public record KafkaContext(
         ClientSecurity security,
         Executor converters,
         FetchSessionCache fetchSessions,
+        ShareSessionCache shareSessions,
         ThrottledWarning warning) {
     private static final int WARNING_CHARS_MAX = 700;
 

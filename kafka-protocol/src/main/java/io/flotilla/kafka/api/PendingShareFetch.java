@@ -11,7 +11,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.security.QuotaKey;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,6 +51,7 @@ final class PendingShareFetch {
     private final Set<PartitionId> remaining;
     private final List<AcquireResult.Locked> locked = new ArrayList<>();
     private final int bytesMax;
+    private final int generation;
     private Future<?> acquiring = CompletableFuture.completedFuture(null);
     private CompletableFuture<Map<PartitionId, Optional<FlotillaError>>> acknowledged = new CompletableFuture<>();
     private int lockedRecords;
@@ -78,7 +78,8 @@ final class PendingShareFetch {
         this.caller = caller;
         this.credentialsExpired = credentialsExpired;
         this.response = new ShareResponses(context, session.group);
-        this.remaining = new LinkedHashSet<>(session.partitions);
+        this.remaining = session.copyPartitions();
+        this.generation = session.generation();
         this.bytesMax = context.responseBytesMax(body.maxBytes(), caller);
     }
 
@@ -180,8 +181,8 @@ final class PendingShareFetch {
                 .sum();
         memory.charge(chargedBytes);
         then(acknowledged, acks -> {
-            if (credentialsExpired
-                    .getAsBoolean()) { // during the wait; the client fetches again once it has authenticated
+            // Either can happen during the wait. A client whose credentials expired authenticates and fetches again.
+            if (credentialsExpired.getAsBoolean() || !session.isOpen(generation)) {
                 undoAll();
             }
             for (int i = 0; i < locked.size(); i++) {

@@ -7,15 +7,14 @@ import com.google.common.collect.Maps;
 import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.broker.network.CallMemory;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.kafka.api.ShareSessionCache.Key;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -27,17 +26,13 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
-import org.apache.kafka.common.requests.ShareRequestMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the ShareFetch and ShareAcknowledge requests of one connection, one at a time, and holds its share sessions.
- * Confined to the connection's event loop.
+ * Handles the ShareFetch and ShareAcknowledge requests of one connection, one at a time. Confined to the connection's
+ * event loop.
  */
 final class ShareFetchHandler {
-    /** Kafka's clients use one. */
-    private static final int SESSIONS_MAX = 16;
-
     /** Slows a client that retries at once. */
     private static final int LIMIT_PAUSE_MS = 500;
 
@@ -45,10 +40,20 @@ final class ShareFetchHandler {
     private final ScheduledExecutorService loop;
     private final CallMemory memory;
     private final BooleanSupplier credentialsExpired;
-    private final Map<Key, ShareSession> sessions = new HashMap<>();
+    private final ShareSessionCache sessions;
+    private final ShareSessionCache.Connection connection;
     private @Nullable PendingShareFetch pending;
 
-    private record Key(String group, String member) {}
+    /** A request's session, or null and the reason. */
+    private record Lookup(@Nullable ShareSession session, ApiError error) {
+        static Lookup of(ShareSession session) {
+            return new Lookup(session, ApiError.NONE);
+        }
+
+        static Lookup failed(Errors code, String message) {
+            return new Lookup(null, new ApiError(code, message));
+        }
+    }
 
     ShareFetchHandler(
             KafkaContext context,
@@ -59,6 +64,8 @@ final class ShareFetchHandler {
         this.loop = loop;
         this.memory = memory;
         this.credentialsExpired = credentialsExpired;
+        this.sessions = context.shareSessions();
+        this.connection = new ShareSessionCache.Connection(memory);
     }
 
     CompletableFuture<ShareFetchResponseData> fetch(ShareFetchRequestData body, CallContext caller) {
@@ -71,12 +78,14 @@ final class ShareFetchHandler {
                                                 ShareSession.id(topic.topicId(), partition.partitionIndex()),
                                                 id -> new ShareRanges(body.isRenewAck()))
                                         .add(batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes()))));
-        var key = new Key(body.groupId(), body.memberId());
-        ApiError error = check(key, caller)
+        var key = new Key(caller.principal(), body.groupId(), body.memberId());
+        Lookup found = check(key, caller)
                 .or(() -> check(body, !acks.isEmpty()))
                 .map(ShareFetchHandler::asKafka)
                 .orElseGet(() -> open(key, body));
-        if (error.isFailure()) {
+        ShareSession session = found.session();
+        if (session == null) {
+            ApiError error = found.error();
             var response = new ShareFetchResponseData()
                     .setErrorCode(error.error().code())
                     .setErrorMessage(error.message());
@@ -85,7 +94,6 @@ final class ShareFetchHandler {
             var unused = loop.schedule(() -> rejected.complete(response), pauseMs, TimeUnit.MILLISECONDS);
             return rejected;
         }
-        ShareSession session = Objects.requireNonNull(sessions.get(key));
         var fetch = new PendingShareFetch(context, loop, memory, session, body, caller, credentialsExpired);
         pending = fetch;
         CompletableFuture<ShareFetchResponseData> response =
@@ -95,11 +103,13 @@ final class ShareFetchHandler {
     }
 
     CompletableFuture<ShareAcknowledgeResponseData> acknowledge(ShareAcknowledgeRequestData body, CallContext caller) {
-        var key = new Key(body.groupId(), body.memberId());
-        ApiError error = check(key, caller)
+        var key = new Key(caller.principal(), body.groupId(), body.memberId());
+        Lookup found = check(key, caller)
                 .map(ShareFetchHandler::asKafka)
                 .orElseGet(() -> advance(key, body.shareSessionEpoch()));
-        if (error.isFailure()) {
+        ShareSession session = found.session();
+        if (session == null) {
+            ApiError error = found.error();
             return CompletableFuture.completedFuture(new ShareAcknowledgeResponseData()
                     .setErrorCode(error.error().code())
                     .setErrorMessage(error.message()));
@@ -115,12 +125,11 @@ final class ShareFetchHandler {
                             .forEach(batch ->
                                     ranges.add(batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes()));
                 }));
-        return acknowledge(key, Objects.requireNonNull(sessions.get(key)), body.shareSessionEpoch(), acks, caller)
-                .thenApply(results -> {
-                    var built = new ShareResponses(context, key.group());
-                    results.forEach(built::setAcknowledged);
-                    return built.toAcknowledgeResponse();
-                });
+        return acknowledge(key, session, body.shareSessionEpoch(), acks, caller).thenApply(results -> {
+            var built = new ShareResponses(context, key.group());
+            results.forEach(built::setAcknowledged);
+            return built.toAcknowledgeResponse();
+        });
     }
 
     /** Also closes the session, if this is its final request. */
@@ -133,7 +142,7 @@ final class ShareFetchHandler {
                         ? CompletableFuture.completedFuture(batches.error)
                         : context.shares().acknowledge(session.group, session.owner, id, batches.ranges, caller)));
         if (epoch == FINAL_EPOCH) {
-            close(key);
+            sessions.close(key);
         }
         return CompletableFutures.allAsList(List.copyOf(results.values()))
                 .thenApply(done -> Maps.transformValues(results, CompletableFuture::join));
@@ -160,54 +169,50 @@ final class ShareFetchHandler {
                 : Optional.empty();
     }
 
-    private static ApiError asKafka(FlotillaError error) {
-        return new ApiError(KafkaErrors.ofCoordinator(error), KafkaErrors.message(error));
+    private static Lookup asKafka(FlotillaError error) {
+        return Lookup.failed(KafkaErrors.ofCoordinator(error), KafkaErrors.message(error));
     }
 
-    /** Opens or continues a fetch's session. As in Kafka, a session that is opened again keeps its locks. */
-    private ApiError open(Key key, ShareFetchRequestData body) {
-        if (body.shareSessionEpoch() != INITIAL_EPOCH) {
-            ApiError error = advance(key, body.shareSessionEpoch());
-            if (error.isFailure()) {
-                return error;
-            }
-        } else if (sessions.size() >= SESSIONS_MAX && !sessions.containsKey(key)) {
-            return limitReached(key, "a connection can have " + SESSIONS_MAX + " share sessions; use more connections");
-        } else {
-            sessions.computeIfAbsent(key, absent -> new ShareSession(key.group(), context, memory)).epoch =
-                    ShareRequestMetadata.nextEpoch(INITIAL_EPOCH);
+    /** Opens or continues a fetch's session. */
+    private Lookup open(Key key, ShareFetchRequestData body) {
+        Lookup found = body.shareSessionEpoch() == INITIAL_EPOCH ? create(key) : advance(key, body.shareSessionEpoch());
+        ShareSession session = found.session();
+        if (session == null || session.update(body)) {
+            return found;
         }
-        if (Objects.requireNonNull(sessions.get(key)).update(body)) {
-            return ApiError.NONE;
-        }
-        close(key);
+        sessions.close(key);
         return limitReached(
                 key, "a share session can have " + ShareSession.PARTITIONS_MAX + " partitions; subscribe to fewer");
     }
 
-    /** Kafka's client only logs this error's code, and retries. */
-    private ApiError limitReached(Key key, String message) {
-        context.warn("Rejected a member of share group '" + key.group() + "': " + message);
-        return new ApiError(Errors.SHARE_SESSION_LIMIT_REACHED, message);
+    private Lookup create(Key key) {
+        ShareSession session = sessions.open(key, connection, () -> new ShareSession(key.group(), context));
+        return session != null
+                ? Lookup.of(session)
+                : limitReached(
+                        key,
+                        "a connection can have " + ShareSessionCache.SESSIONS_PER_CONNECTION_MAX
+                                + " share sessions; use more connections");
     }
 
-    private ApiError advance(Key key, int epoch) {
-        ShareSession session = sessions.get(key);
+    /** Kafka's client only logs this error's code, and retries. */
+    private Lookup limitReached(Key key, String message) {
+        context.warn("Rejected a member of share group '" + key.group() + "': " + message);
+        return Lookup.failed(Errors.SHARE_SESSION_LIMIT_REACHED, message);
+    }
+
+    private Lookup advance(Key key, int epoch) {
+        ShareSession session = sessions.find(key);
         if (session == null && epoch != INITIAL_EPOCH) {
-            return new ApiError(
+            return Lookup.failed(
                     Errors.SHARE_SESSION_NOT_FOUND,
-                    "the member has no share session on this connection; fetch with epoch 0");
-        } else if (session == null || (epoch != session.epoch && epoch != FINAL_EPOCH)) {
-            return new ApiError(
+                    "the member has no share session on this broker; fetch with epoch 0");
+        } else if (session == null || !session.advance(epoch)) {
+            return Lookup.failed(
                     Errors.INVALID_SHARE_SESSION_EPOCH,
                     "the share session does not expect epoch " + epoch + "; fetch with epoch 0");
         }
-        session.epoch = ShareRequestMetadata.nextEpoch(epoch);
-        return ApiError.NONE;
-    }
-
-    private void close(Key key) {
-        Objects.requireNonNull(sessions.remove(key)).close();
+        return Lookup.of(session);
     }
 
     /** Makes a waiting fetch respond now. */
@@ -219,6 +224,6 @@ final class ShareFetchHandler {
 
     /** Call it after cancelling the request in flight, whose unsent records must not count as delivered. */
     void close() {
-        List.copyOf(sessions.keySet()).forEach(this::close);
+        sessions.closeAll(connection);
     }
 }

@@ -41,7 +41,15 @@ final class ShareResponses {
         return topics.computeIfAbsent(TopicIds.toUuid(id.topic()), topic -> new LinkedHashMap<>())
                 .computeIfAbsent(
                         id.partition(),
-                        index -> new PartitionData().setPartitionIndex(index).setRecords(MemoryRecords.EMPTY));
+                        index -> new PartitionData()
+                                .setPartitionIndex(index)
+                                .setRecords(MemoryRecords.EMPTY)
+                                .setCurrentLeader(noLeader()));
+    }
+
+    /** The default names broker 0, to which franz-go would move after any error. */
+    private static ShareFetchResponseData.LeaderIdAndEpoch noLeader() {
+        return new ShareFetchResponseData.LeaderIdAndEpoch().setLeaderId(-1).setLeaderEpoch(-1);
     }
 
     /** @param acquired in offset order */
@@ -79,7 +87,7 @@ final class ShareResponses {
     private void maybeAddLeader(PartitionId id, Errors code) {
         if (code == Errors.NOT_LEADER_OR_FOLLOWER) {
             MetadataImage image = context.image();
-            var hint = partition(id).currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+            var hint = partition(id).currentLeader();
             image.topics()
                     .partition(id)
                     .ifPresent(state -> LiveBroker.find(image, state.leader(), context.listener())

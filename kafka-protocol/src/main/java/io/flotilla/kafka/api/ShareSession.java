@@ -10,10 +10,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.requests.ShareRequestMetadata;
 
-/**
- * One member's share session on one connection: its partitions, and the owner of its locks. Confined to the
- * connection's event loop.
- */
+/** One member's share session: its partitions, and the owner of its locks. Thread-safe. */
 final class ShareSession {
     static final int PARTITIONS_MAX = 100_000;
 
@@ -22,35 +19,67 @@ final class ShareSession {
 
     final String group;
 
-    /**
-     * Stands for the member in its locks. It is unique, so that a connection that closes late cannot release the locks
-     * of the member's next one.
-     */
+    /** Stands for the member in its locks. It is unique, so that no other session can end them. */
     final String owner = UUID.randomUUID().toString();
 
-    final Set<PartitionId> partitions = new LinkedHashSet<>();
+    private final Set<PartitionId> partitions = new LinkedHashSet<>();
 
     /** Where the session may hold locks, which includes partitions that it no longer fetches. */
     private final Set<PartitionId> lockedAt = new LinkedHashSet<>();
 
     private final KafkaContext context;
-    private final CallMemory memory;
+
+    /** Of the connection that last opened the session; uncounted once it is closed. */
+    private CallMemory memory = CallMemory.UNCOUNTED;
+
     private long chargedBytes;
 
     /** The epoch of the next request. */
-    int epoch;
+    private int epoch;
 
-    ShareSession(String group, KafkaContext context, CallMemory memory) {
+    /** How often the session has been opened. */
+    private int generation;
+
+    private boolean closed;
+
+    ShareSession(String group, KafkaContext context) {
         this.group = group;
         this.context = context;
-        this.memory = memory;
+    }
+
+    /** Starts again without partitions. As in Kafka, the session keeps its locks. */
+    synchronized void reset(CallMemory account) {
+        charge(0);
+        memory = account;
+        partitions.clear();
+        epoch = ShareRequestMetadata.nextEpoch(ShareRequestMetadata.INITIAL_EPOCH);
+        generation++;
+    }
+
+    /** Moves to the next epoch. False if the session does not expect this one. */
+    synchronized boolean advance(int requestEpoch) {
+        if (requestEpoch != epoch && requestEpoch != ShareRequestMetadata.FINAL_EPOCH) {
+            return false;
+        }
+        epoch = ShareRequestMetadata.nextEpoch(requestEpoch);
+        return true;
+    }
+
+    synchronized int generation() {
+        return generation;
+    }
+
+    /** Whether the session has been neither closed nor opened again since that generation. */
+    synchronized boolean isOpen(int sinceGeneration) {
+        return !closed && generation == sinceGeneration;
+    }
+
+    synchronized Set<PartitionId> copyPartitions() {
+        return new LinkedHashSet<>(partitions);
     }
 
     /** Applies a request's changes to the partitions. False if there are too many. */
-    boolean update(ShareFetchRequestData request) {
-        if (request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH) {
-            partitions.clear();
-        }
+    synchronized boolean update(ShareFetchRequestData request) {
         request.topics()
                 .forEach(topic -> topic.partitions()
                         .forEach(partition -> partitions.add(id(topic.topicId(), partition.partitionIndex()))));
@@ -67,14 +96,16 @@ final class ShareSession {
         return new PartitionId(TopicIds.of(topic), partition);
     }
 
-    void onLocked(PartitionId id) {
+    synchronized void onLocked(PartitionId id) {
         lockedAt.add(id);
     }
 
     /** Releases the session's locks, after the acknowledgements that were submitted before. */
-    void close() {
+    synchronized void close() {
+        closed = true;
         lockedAt.forEach(id -> context.shares().release(group, owner, id));
         charge(0);
+        memory = CallMemory.UNCOUNTED;
     }
 
     private void charge(long bytes) {

@@ -12,6 +12,7 @@ import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.api.ShareSessionCache;
 import io.flotilla.model.time.SystemClock;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
@@ -77,6 +78,7 @@ class SharedPortTest {
                 ClientSecurity.none(new SystemClock()),
                 Runnable::run,
                 new FetchSessionCache(0, 0, clock),
+                new ShareSessionCache(),
                 new ThrottledWarning(KafkaContext.class, data.clock()));
         server = new ClientTransport(budget, 1 << 20, Runnable::run, clock)
                 .configure(

@@ -38,6 +38,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -232,7 +233,34 @@ class KafkaShareConsumerTest {
                 assertThat(fetch(old, member.fetch(0, 1))).containsExactly("0#1");
                 assertThat(fetch(current, member.fetch(0, 1))).containsExactly("1#1");
             }
-            assertThat(fetch(current, member.fetch(1, 9))).containsExactly("0#2");
+            send("c");
+            assertThat(fetch(current, member.fetch(1, 9))).containsExactly("2#1");
+        }
+        try (KafkaSocket socket = NODE.connect(1)) {
+            assertThat(fetch(socket, member.fetch(0, 9).setMemberId("next"))).contains("0#2");
+        }
+    }
+
+    @Test
+    void waitingFetchTakesNoRecordsOnceAnotherConnectionHasClosedItsSession() throws Exception {
+        ShareRequests member = create(1);
+        send("a");
+        try (KafkaSocket fetches = NODE.connect(1);
+                KafkaSocket acks = NODE.connect(1)) {
+            assertThat(fetch(fetches, member.fetch(0, 1))).containsExactly("0#1");
+            fetches.send(member.fetch(1, 1), 2);
+            Errors error;
+            do { // until the fetch has used epoch 1
+                error = Errors.forCode(acks.call(member.acknowledge(2), 2, ShareAcknowledgeResponseData.class)
+                        .errorCode());
+            } while (error == Errors.INVALID_SHARE_SESSION_EPOCH);
+            assertThat(error).isEqualTo(Errors.NONE);
+
+            acks.call(member.acknowledge(-1), 2, ShareAcknowledgeResponseData.class);
+
+            assertThat(ShareRequests.acquired(fetches.receive(ShareFetchResponseData.class)))
+                    .isEmpty();
+            assertThat(fetch(acks, member.fetch(0, 1).setMemberId("next"))).containsExactly("0#2");
         }
     }
 
@@ -269,6 +297,9 @@ class KafkaShareConsumerTest {
 
             assertThat(List.of(denied.errorCode(), denied.acknowledgeErrorCode()))
                     .containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+            assertThat(denied.currentLeader().leaderId())
+                    .as("franz-go follows a leader hint after any error")
+                    .isEqualTo(-1);
             assertThat(denied.records().sizeInBytes()).isZero();
         }
     }

@@ -71,6 +71,7 @@ final class ShareConsumerScript extends KafkaScript {
             invalidAcknowledgements();
             acknowledgements();
             closing();
+            severalConnections();
             heartbeat("leave", a.heartbeat(-1));
             describe(NAME);
         }
@@ -87,8 +88,12 @@ final class ShareConsumerScript extends KafkaScript {
                     .toString()
                     .contains("errorCode=0");
         });
+        append(4);
+    }
+
+    private void append(int batches) {
         var record = new SimpleRecord(new byte[10]);
-        for (int batch = 0; batch < 4; batch++) {
+        for (int batch = 0; batch < batches; batch++) {
             Await.until(
                     "the batch is appended",
                     TIMEOUT,
@@ -193,6 +198,29 @@ final class ShareConsumerScript extends KafkaScript {
         transcript.add("fetch version 1: " + ShareRequests.acquired((ShareFetchResponseData) call(a.fetch(0, 9), 1)));
         acknowledge("accept the last record", a.acknowledge(1, Range.of(4, 4, ACCEPT)));
         fetch("an empty queue", a.fetch(2, 1).setMaxWaitMs(10));
+    }
+
+    /** franz-go fetches on one connection and acknowledges on another. */
+    private void severalConnections() throws IOException {
+        append(2);
+        KafkaSocket first = socket;
+        fetch("on the first connection", a.fetch(3, 3));
+        try (var second = new KafkaSocket(bootstrap)) {
+            socket = second;
+            acknowledge("on a second connection", a.acknowledge(4, Range.of(12, 12, ACCEPT)));
+            fetch("on the second connection", a.fetch(5, 1, Range.of(13, 13, ACCEPT)));
+        }
+        socket = first;
+        acknowledge("an epoch that the second connection has used", a.acknowledge(4));
+        acknowledge("after the second connection has closed", a.acknowledge(6, Range.of(15, 15, ACCEPT)));
+        try (var third = new KafkaSocket(bootstrap)) {
+            socket = third;
+            fetch("reopen on a third connection", a.fetch(0, 2));
+            acknowledge("a record from before the reopening", a.acknowledge(1, Range.of(14, 14, ACCEPT)));
+            socket = first;
+            acknowledge("close on the first connection", a.acknowledge(-1, Range.of(16, 16, ACCEPT)));
+            fetch("what the closed session held", b.fetch(0, 1));
+        }
     }
 
     private void heartbeat(String what, ShareGroupHeartbeatRequestData request) {

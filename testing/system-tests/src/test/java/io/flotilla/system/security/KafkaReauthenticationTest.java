@@ -8,6 +8,7 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
+import io.flotilla.system.support.ShareRequests;
 import io.flotilla.testkit.internal.Await;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -31,7 +32,9 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule;
@@ -43,7 +46,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Kafka connections whose credentials expire (KIP-368). */
+/** Kafka connections whose credentials expire (KIP-368), and what connections of different principals share. */
 @Tag("process")
 class KafkaReauthenticationTest {
     @RegisterExtension
@@ -90,10 +93,7 @@ class KafkaReauthenticationTest {
         CLUSTER.fill(topic, "first");
         CLUSTER.createUser(USER);
         CLUSTER.grant(List.of(SecureCluster.acl(USER, AclOperation.READ, Resource.topic(topic))));
-        try (Socket socket = CLUSTER.anonymous().socket(CLUSTER.client())) {
-            TlsClient.call(socket, new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1);
-            byte[] login = ("\0" + USER + "\0" + SecureCluster.password(USER)).getBytes(UTF_8);
-            TlsClient.call(socket, new SaslAuthenticateRequestData().setAuthBytes(login), (short) 2);
+        try (Socket socket = logIn(USER)) {
             var poll = KafkaRequests.fetch(topic, Uuid.ZERO_UUID, 1).setMaxWaitMs(60_000);
             socket.getOutputStream().write(KafkaSocket.frame(poll, 11, 1));
 
@@ -112,6 +112,39 @@ class KafkaReauthenticationTest {
             assertThat(partition.highWatermark()).isEqualTo(2);
             assertThat(FetchResponse.recordsSize(partition)).isZero();
         }
+    }
+
+    @Test
+    void shareSessionBelongsToThePrincipalThatOpenedIt() throws Exception {
+        for (String user : List.of("bob", "carol")) {
+            CLUSTER.createUser(user);
+        }
+        CLUSTER.grant(List.of(
+                SecureCluster.acl("bob", AclOperation.READ, Resource.group("workers")),
+                SecureCluster.acl("carol", AclOperation.READ, Resource.group("workers"))));
+        var member = new ShareRequests("workers", "member", TOPIC, Uuid.randomUuid());
+        try (Socket first = logIn("bob");
+                Socket second = logIn("bob");
+                Socket other = logIn("carol")) {
+            assertThat(shareFetch(first, member, 0)).isEqualTo(Errors.NONE);
+            assertThat(shareFetch(other, member, 1)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+            assertThat(shareFetch(other, member, 0)).isEqualTo(Errors.NONE);
+            assertThat(shareFetch(other, member, -1)).isEqualTo(Errors.NONE);
+            assertThat(shareFetch(second, member, 1)).isEqualTo(Errors.NONE);
+        }
+    }
+
+    private static Errors shareFetch(Socket socket, ShareRequests member, int epoch) throws IOException {
+        return Errors.forCode(
+                ((ShareFetchResponseData) TlsClient.call(socket, member.fetch(epoch, 0), (short) 2)).errorCode());
+    }
+
+    private static Socket logIn(String user) throws Exception {
+        Socket socket = CLUSTER.anonymous().socket(CLUSTER.client());
+        TlsClient.call(socket, new SaslHandshakeRequestData().setMechanism("PLAIN"), (short) 1);
+        byte[] login = ("\0" + user + "\0" + SecureCluster.password(user)).getBytes(UTF_8);
+        TlsClient.call(socket, new SaslAuthenticateRequestData().setAuthBytes(login), (short) 2);
+        return socket;
     }
 
     private static double reauthentications(KafkaProducer<?, ?> producer) {
