@@ -22,20 +22,23 @@ import org.jspecify.annotations.Nullable;
  * the channel. As in Kafka, bytes that are already in the socket's buffer are shared with the page cache and can still
  * change, which only the receiver's checksum detects.
  *
- * <p>Nothing here verifies the bytes, and a page cache miss blocks the event loop. Send only slices that were
- * {@link LogSlice#isRecentlyVerified recently verified}, or that the caller has just read.
+ * <p>Nothing here verifies the bytes, and a page cache miss blocks the event loop. Send only slices that
+ * {@code LogReaders} counts as cached; see {@link FileRegionGate}.
  */
 public final class SliceFileRegion extends DefaultFileRegion {
     /** How long a peer that reads nothing may keep a deleted segment's disk space from being freed. */
     public static final long STALL_TIMEOUT_MS = 60_000;
 
+    private final LogSlice slice;
     private final PinnedSlice pinned;
 
     /** Null for the region that owns {@link #pinned}. */
     private final @Nullable SliceFileRegion parent;
 
-    private SliceFileRegion(PinnedSlice pinned, @Nullable SliceFileRegion parent, long position, long length) {
+    private SliceFileRegion(
+            LogSlice slice, PinnedSlice pinned, @Nullable SliceFileRegion parent, long position, long length) {
         super(pinned.file().channel(), position, length);
+        this.slice = slice;
         this.pinned = pinned;
         this.parent = parent;
     }
@@ -53,7 +56,7 @@ public final class SliceFileRegion extends DefaultFileRegion {
      */
     public static @Nullable SliceFileRegion tryOpen(LogSlice slice) {
         PinnedSlice pinned = slice.tryPin();
-        return pinned == null ? null : new SliceFileRegion(pinned, null, pinned.position(), slice.length());
+        return pinned == null ? null : new SliceFileRegion(slice, pinned, null, pinned.position(), slice.length());
     }
 
     /**
@@ -63,7 +66,12 @@ public final class SliceFileRegion extends DefaultFileRegion {
     public SliceFileRegion retainedSlice(int from, int length) {
         Objects.checkFromIndexSize(from, length, count());
         retain();
-        return new SliceFileRegion(pinned, this, position() + from, length);
+        return new SliceFileRegion(slice, pinned, this, position() + from, length);
+    }
+
+    /** The slice that this region is part of. It may be closed. */
+    LogSlice slice() {
+        return slice;
     }
 
     /** False once a truncation has begun. Checking before a write lets the sender fail one stream, not the channel. */

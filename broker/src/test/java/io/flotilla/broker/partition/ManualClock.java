@@ -3,7 +3,7 @@ package io.flotilla.broker.partition;
 import io.flotilla.model.time.Clock;
 
 /** A clock that only the test advances. */
-final class ManualClock implements Clock {
+public final class ManualClock implements Clock {
     private static final long MS = 1_000_000L;
     private long nanos = 5_000 * MS;
     private long untrustedMs;
@@ -28,7 +28,7 @@ final class ManualClock implements Clock {
         untrustedMs += ms;
     }
 
-    void passMs(long ms) {
+    public void passMs(long ms) {
         nanos += ms * MS;
     }
 }

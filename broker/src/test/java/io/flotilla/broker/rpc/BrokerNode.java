@@ -89,7 +89,8 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
 
     private final Clock clock = new SystemClock();
     private final ExecutorService readers = Executors.newFixedThreadPool(2);
-    private final LogReaders logReaders = new LogReaders(readers, clock);
+    private final ExecutorService diskThreads = Executors.newCachedThreadPool();
+    private final LogReaders logReaders = new LogReaders(readers, diskThreads, clock, LogReaders.CACHE_BYTES);
     private final ExecutorService workerThreads = Executors.newCachedThreadPool();
     private final Workers workers = new Workers(workerThreads);
     private final Executor flushing = workers.newSerialExecutor();
@@ -176,6 +177,12 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
     private CompletionStage<Optional<FlotillaError>> hasOneDirectory(PartitionId partition, String path) {
         return CompletableFuture.completedFuture(
                 Optional.of(FlotillaError.notApplied(ErrorCode.LOG_DIR_NOT_FOUND, path + " is not of broker " + id)));
+    }
+
+    /** Occupies the threads that serve consumers. */
+    public void blockReadersUntil(CompletableFuture<?> end) {
+        readers.execute(end::join);
+        readers.execute(end::join);
     }
 
     public Endpoint endpoint() {
@@ -265,7 +272,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         streams.close();
         loop.close();
         Await.until("the loop of broker " + id + " ends", this::loopEnded);
-        List.of(workerThreads, timer, readers, control).forEach(ExecutorService::shutdown);
+        List.of(workerThreads, timer, readers, diskThreads, control).forEach(ExecutorService::shutdown);
         Await.until(
                 "the threads of broker " + id + " end",
                 () -> workerThreads.isTerminated() && readers.isTerminated() && server.isTerminated());

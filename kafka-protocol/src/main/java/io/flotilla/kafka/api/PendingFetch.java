@@ -4,7 +4,6 @@ import io.flotilla.broker.api.TopicReference;
 import io.flotilla.broker.api.data.FetchApi;
 import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.log.segment.LogSlice;
-import io.flotilla.broker.log.segment.LogView;
 import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.FetchParams;
@@ -399,8 +398,6 @@ final class PendingFetch {
         partitions.forEach(FetchedPartition::release);
     }
 
-    private record Loaded(LogView view, LogSlice slice) {}
-
     /** The polls of one pass over the partitions. The thread that finishes last continues the request. */
     private final class Round {
         private final List<Poll> polls = new ArrayList<>();
@@ -408,7 +405,7 @@ final class PendingFetch {
         private final int bytesMax;
         private final int partitionBytesMax;
         private long bytesLeft;
-        private @Nullable Loaded firstLoaded;
+        private @Nullable LogSlice firstLoaded;
 
         Round(int bytesMax, int partitionBytesMax) {
             this.bytesMax = bytesMax;
@@ -477,7 +474,7 @@ final class PendingFetch {
             var unused = read.whenComplete((slice, failure) -> {
                 if (slice != null) {
                     polls.get(index).partition.onResult(log.result(slice));
-                    firstLoaded = firstLoaded == null ? new Loaded(log.view(), slice) : firstLoaded;
+                    firstLoaded = firstLoaded == null ? slice : firstLoaded;
                     bytesLeft = remainingWaitMs() < -DISK_WAIT_MS_MAX ? 0 : bytesLeft - slice.length();
                 }
                 continueOn(readers.cached(), slice == null ? this::onReadFailed : () -> openSlices(index + 1));
@@ -487,13 +484,10 @@ final class PendingFetch {
         /** While the last slices of a large response waited for the disk, the first may have been evicted again. */
         private void onOpened() {
             LogReaders readers = context.data().readers();
-            Loaded first = firstLoaded;
-            if (first == null || readers.isCached(first.slice)) {
+            if (firstLoaded == null || readers.isCached(firstLoaded)) {
                 onPolled(bytesMax, partitionBytesMax);
             } else {
-                continueOn(
-                        readers.executor(first.view, first.slice.baseOffset(), ReadClass.CONSUMER),
-                        () -> onPolled(bytesMax, partitionBytesMax));
+                continueOn(readers.executor(firstLoaded), () -> onPolled(bytesMax, partitionBytesMax));
             }
         }
 

@@ -1,5 +1,6 @@
 package io.flotilla.kafka.rpc;
 
+import io.flotilla.broker.network.FileRegionGate;
 import io.flotilla.kafka.api.KafkaContext;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
@@ -35,6 +36,7 @@ public final class KafkaAcceptor implements Consumer<Channel> {
         if (idleMs > 0) {
             channel.pipeline().addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
         }
+        channel.pipeline().addLast(new FileRegionGate(context.data().readers()));
         channel.pipeline().addLast(new KafkaConnection(context, channel, reauthMs));
         channels.add(channel);
         if (draining) {

@@ -112,7 +112,7 @@ public final class LogReaders {
     /** Loads a slice that waited for its consumer until it was no longer cached. It may be closed meanwhile. */
     public CompletableFuture<@Nullable Void> reload(LogSlice slice) {
         var result = new CompletableFuture<@Nullable Void>();
-        submit(queue(slice.diskName(), ReadClass.CONSUMER, slice.isNearEnd(NEAR_END_BYTES)), result, () -> {
+        submit(queue(slice), result, () -> {
             load(slice);
             result.complete(null);
         });
@@ -123,6 +123,11 @@ public final class LogReaders {
     public Executor executor(LogView view, long offset, ReadClass readClass) {
         long from = Math.max(offset, view.logStart());
         return isCached(view, from) ? cached : queue(view, from, readClass);
+    }
+
+    /** Where to continue reading a consumer's slice. */
+    public Executor executor(LogSlice slice) {
+        return isCached(slice) ? cached : queue(slice);
     }
 
     private static void submit(ReadQueue queue, CompletableFuture<?> result, Runnable read) {
@@ -150,6 +155,10 @@ public final class LogReaders {
 
     private ReadQueue queue(LogView view, long offset, ReadClass readClass) {
         return queue(view.segment(0).diskName(), readClass, view.isNearEnd(offset, NEAR_END_BYTES));
+    }
+
+    private ReadQueue queue(LogSlice slice) {
+        return queue(slice.diskName(), ReadClass.CONSUMER, slice.isNearEnd(NEAR_END_BYTES));
     }
 
     private ReadQueue queue(String disk, ReadClass readClass, boolean nearEnd) {

@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -146,6 +147,31 @@ class ReplicationTest {
         long heardAtNanos = cluster.node(1).replicaHeardAtNanos(2);
         Await.until("a heartbeat came", () -> cluster.node(1).replicaHeardAtNanos(2) > heardAtNanos + 400_000_000L);
         assertThat(cluster.node(1).suspected).isEmpty();
+    }
+
+    @Test
+    void heartbeatsDoNotWaitForConsumers() throws Exception {
+        start(Durability.SYNCED);
+        var open = OpenReplicaStream.newBuilder()
+                .setClusterId("c1")
+                .setFollowerId(2)
+                .setFollowerEpoch(cluster.node(2).epoch)
+                .setFollowerIncarnation(
+                        ByteString.copyFrom(cluster.node(2).incarnation.bytes()))
+                .setLeaderBrokerEpoch(cluster.node(1).epoch)
+                .setCreditBytes(1);
+        cluster.stop(2); // its stream would supersede this one
+        var consumers = new CompletableFuture<Boolean>();
+        cluster.node(1).blockReadersUntil(consumers);
+        try {
+            StubStream<FetchReplicaRequest, FetchReplicaResponse> stream = replicaStream();
+            stream.send(FetchReplicaRequest.newBuilder().setOpen(open).build());
+
+            assertThat(stream.next().getHeartbeat()).isTrue();
+            assertThat(stream.next().getHeartbeat()).isTrue();
+        } finally {
+            consumers.complete(true);
+        }
     }
 
     @Test
