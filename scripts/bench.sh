@@ -8,6 +8,7 @@
 #        bench.sh report FILE [--plots DIR] [--update PAGE]...
 #        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--kv-writers N] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
+#        bench.sh backlog [--kafka-client] [--backlog-mib N] [--warm-up S] [--base-port PORT]
 #        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
 #        bench.sh kv [SERVICE...] [--rounds N] [--warm-up S] [--duration S] [--writers N] [--flame-graph DIR]
@@ -23,6 +24,8 @@
 #   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla);
 #                     --kv-writers repeats each round while N threads (at most 1000) saturate the key-value store
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
+#   backlog           measure a quiet topic's write latency, alone and while 16 consumers read a backlog (default
+#                     2048 MiB) from its leader. Needs root, for a loop device whose reads a cgroup limits to 125 MiB/s
 #   queues            measure and print the queue table, as "table" does (default FILE: bench/target/queues.jsonl).
 #                     PART is flotilla, flotilla-kafka-client, kafka, rabbitmq or heap (default: all). micromamba
 #                     installs RabbitMQ in bench/target/rabbitmq; without it, RabbitMQ is skipped. Defaults: 3 rounds
@@ -74,7 +77,7 @@ if [ "$1" = list ] || [ "$1" = report ]; then
 fi
 command -v ss >/dev/null || ensure_debian_packages iproute2 >&2
 with_kafka=true
-case $1 in gateway | machine | kv) with_kafka=false ;; esac
+case $1 in backlog | gateway | machine | kv) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
 if $with_kafka && ! [ "$target/kafka/complete" -nt "$FLOTILLA_ROOT/bench/kafka/pom.xml" ]; then
   say "fetching Kafka's jars into $target/kafka"
@@ -93,7 +96,9 @@ if [[ " $* " == *" --flame-graph"[\ =]* ]]; then
   fi
   set -- "$@" --profiler "$target/profiler/$library"
 fi
-paths=(--flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" --kafka "$target/kafka" --work "$target/work")
+work=$target/work
+[ "$1" != backlog ] || work=$target/slow-disk-$$
+paths=(--flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" --kafka "$target/kafka" --work "$work")
 certificates=(--certificate-script "$FLOTILLA_SCRIPTS/make-certificate.sh")
 
 # Installs RabbitMQ's server and load generator once; fails if either is unavailable.
@@ -129,6 +134,31 @@ install_kv_peers() {
   fi
 }
 
+# on_slow_disk COMMAND...: mounts a new file system at $work, and runs the command in a cgroup that limits its reads.
+on_slow_disk() {
+  local rate=$((125 << 20)) limit=io.max key=rbps=
+  [ "$(id -u)" = 0 ] || die "backlog needs root, for a loop device and a cgroup"
+  cgroup=/sys/fs/cgroup/flotilla-bench-$$
+  if [ -d /sys/fs/cgroup/blkio ]; then
+    cgroup=/sys/fs/cgroup/blkio/flotilla-bench-$$ limit=blkio.throttle.read_bps_device key=
+  fi
+  trap remove_slow_disk EXIT
+  mkdir "$work" "$cgroup"
+  [ -f "$cgroup/$limit" ] || die "$cgroup has no $limit; add io to /sys/fs/cgroup/cgroup.subtree_control"
+  mkfs.ext4 -q -m0 "$work.img" 16G >/dev/null
+  mount -o loop,noatime,noinit_itable "$work.img" "$work"
+  echo "$(mountpoint -d "$work") $key$rate" >"$cgroup/$limit"
+  (echo "$BASHPID" >"$cgroup/cgroup.procs" && "$@")
+}
+
+# A failed run leaves its logs on the disk, so their ends are printed first.
+remove_slow_disk() {
+  tail -n 20 "$work"/*/driver.log "$work"/*/node-*/server.log >&2 2>/dev/null || true
+  if mountpoint -q "$work"; then umount --lazy "$work"; fi
+  rm -f "$work.img"
+  rmdir "$work" "$cgroup"
+}
+
 # table table|queues [ARGUMENT]...: measures, then prints the results and updates the pages.
 table() {
   local command=$1 output=$target/$1.jsonl options=() pages=() status=0
@@ -158,6 +188,7 @@ table() {
 
 case $1 in
   table | queues) table "$@" ;;
+  backlog) on_slow_disk bench "$@" "${paths[@]}" ;;
   kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
   failover | gateway | machine) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;

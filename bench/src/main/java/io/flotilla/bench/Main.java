@@ -2,6 +2,7 @@ package io.flotilla.bench;
 
 import io.flotilla.bench.drive.DriveCommand;
 import io.flotilla.bench.report.ReportCommand;
+import io.flotilla.bench.workload.BacklogCommand;
 import io.flotilla.bench.workload.FailoverCommand;
 import io.flotilla.bench.workload.GatewayCommand;
 import io.flotilla.bench.workload.KvBenchCommand;
@@ -27,6 +28,7 @@ import picocli.CommandLine.ParameterException;
             TableCommand.class,
             FailoverCommand.class,
             GatewayCommand.class,
+            BacklogCommand.class,
             QueuesCommand.class,
             KvBenchCommand.class,
             MachineCommand.class,

@@ -145,6 +145,23 @@ public final class Cluster implements AutoCloseable {
         execute("sync", "-f", path.toString());
     }
 
+    /** Drops the files of the topics with this prefix from the page cache. */
+    public void evictFromPageCache(String topicPrefix) throws IOException {
+        syncFileSystem();
+        for (int node = 1; node <= size; node++) {
+            try (DirectoryStream<Path> logs =
+                    Files.newDirectoryStream(folder(node).resolve("data"), topicPrefix + "*")) {
+                for (Path log : logs) {
+                    try (DirectoryStream<Path> segments = Files.newDirectoryStream(log, "*.log")) {
+                        for (Path segment : segments) {
+                            execute("dd", "if=" + segment, "iflag=nocache", "count=0", "status=none");
+                        }
+                    }
+                }
+            }
+        }
+    }
+
     private static void execute(String... command) throws IOException {
         if (new ProcessBuilder(command).inheritIO().start().onExit().join().exitValue() != 0) {
             throw new IOException(String.join(" ", command) + " failed");

@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             ProduceCommand.class,
             ConsumeCommand.class,
+            ReadBacklogCommand.class,
             TransactCommand.class,
             QueueCommand.class,
             KvLoadCommand.class,

@@ -1,0 +1,183 @@
+package io.flotilla.bench.workload;
+
+import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.drive.Latencies;
+import io.flotilla.bench.load.LoadClient;
+import io.flotilla.bench.load.LoadClients;
+import io.flotilla.bench.load.LoadProducer;
+import io.flotilla.client.Admin;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The write latency of a quiet topic whose leader also serves a backlog. scripts/bench.sh supplies the slow disk. */
+@Command(
+        name = "backlog",
+        description = "Measure a bystander's write latency, alone and while 16 consumers read a backlog from disk.",
+        mixinStandardHelpOptions = true)
+public final class BacklogCommand implements Callable<Integer> {
+    private static final String BYSTANDER = "bystander";
+    private static final String BACKLOG = "backlog";
+    private static final int CONSUMERS = 16;
+    private static final byte[] VALUE = new byte[1024];
+    private static final long WRITE_INTERVAL_NANOS = 10_000_000;
+    private static final long WARM_UP_INTERVAL_NANOS = 1_000_000;
+    private static final int ALONE_SECONDS = 10;
+
+    private final Clock clock = new SystemClock();
+
+    @Option(names = "--backlog-mib", defaultValue = "2048", description = "16 to 4096 (default ${DEFAULT-VALUE})")
+    private int backlogMib;
+
+    /** With the next phase, a minute: the leader then verifies the backlog again, as it would an old one. */
+    @Option(names = "--warm-up", defaultValue = "50", description = "seconds, 0 to 600 (default ${DEFAULT-VALUE})")
+    private int warmUpSeconds;
+
+    @Option(names = "--kafka-client", description = "write and read the backlog with Kafka's client")
+    private boolean kafkaClient;
+
+    @Mixin
+    private ClusterOptions clusterOptions = new ClusterOptions();
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Integer call() throws IOException, InterruptedException, ExecutionException {
+        if (backlogMib < CONSUMERS || backlogMib > 4096 || warmUpSeconds < 0 || warmUpSeconds > 600) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--backlog-mib " + backlogMib + " --warm-up " + warmUpSeconds
+                            + ": use 16 to 4096 MiB and 0 to 600 s");
+        }
+        int records = backlogMib * 1024 / CONSUMERS;
+        try (Cluster cluster = clusterOptions.cluster(LoadClients.FLOTILLA, 3)) {
+            cluster.start();
+            Topics.create(cluster, Topics.NAME, 1); // waits for all three brokers
+            cluster.useKafkaClient(kafkaClient);
+            try (var admin = new Admin(Map.of("bootstrap.servers", cluster.bootstrap()));
+                    var producer = new Producer(Map.of("bootstrap.servers", cluster.bootstrap(), "linger.ms", "0"));
+                    Driver readers = cluster.drive(
+                            "read-backlog", BACKLOG, "--consumers=" + CONSUMERS, "--records=" + records)) {
+                create(admin, BYSTANDER, List.of(1, 2, 3));
+                for (int i = 0; i < CONSUMERS; i++) {
+                    create(admin, BACKLOG + i, List.of(1));
+                    fill(cluster, BACKLOG + i, records);
+                }
+                readers.request("read"); // warms up the JVMs
+                cluster.evictFromPageCache(BACKLOG);
+                writeUntil(after(warmUpSeconds), producer, WARM_UP_INTERVAL_NANOS);
+                measure(admin, producer, readers);
+            }
+            cluster.measured();
+        }
+        return 0;
+    }
+
+    private void measure(Admin admin, Producer producer, Driver readers)
+            throws InterruptedException, ExecutionException {
+        double aloneMs = print("alone", writeUntil(after(ALONE_SECONDS), producer, WRITE_INTERVAL_NANOS));
+        int epoch = leaderEpoch(admin);
+        FutureTask<Double> seconds = new FutureTask<>(() -> {
+            long beganNanos = clock.nanos();
+            readers.request("read");
+            return (clock.nanos() - beganNanos) / 1e9;
+        });
+        new Thread(seconds, "bench-backlog").start();
+        double besideMs = print("beside", writeUntil(seconds, producer, WRITE_INTERVAL_NANOS));
+        spec.commandLine()
+                .getOut()
+                .printf(
+                        Locale.ROOT,
+                        "result backlog alone=%.2f beside=%.2f ratio=%.2f unit=ms read_mibps=%.0f leader_changes=%d%n",
+                        aloneMs,
+                        besideMs,
+                        besideMs / aloneMs,
+                        backlogMib / seconds.get(),
+                        leaderEpoch(admin) - epoch);
+    }
+
+    /** Returns the median. */
+    private double print(String phase, Latencies latencies) {
+        Map<String, Double> ms = latencies.percentiles("ack");
+        spec.commandLine()
+                .getOut()
+                .printf(
+                        Locale.ROOT,
+                        "  %s p50=%.2f p99=%.2f max=%.2f ms%n",
+                        phase,
+                        ms.get("ack_p50_ms"),
+                        ms.get("ack_p99_ms"),
+                        ms.get("ack_max_ms"));
+        return Objects.requireNonNull(ms.get("ack_p50_ms"));
+    }
+
+    /** Writes at a fixed rate. A latency counts from the intended send time, so that a stall hides no record. */
+    private Latencies writeUntil(Future<?> end, Producer producer, long intervalNanos) {
+        var latencies = new Latencies();
+        List<CompletableFuture<?>> writes = new ArrayList<>();
+        for (long next = clock.nanos(); !end.isDone(); next += intervalNanos) {
+            long dueNanos = next;
+            while (dueNanos - clock.nanos() > 0) {
+                LockSupport.parkNanos(dueNanos - clock.nanos());
+            }
+            writes.add(producer.send(new ProducerRecord(BYSTANDER, null, VALUE))
+                    .thenRun(() -> latencies.record(clock.nanos() - dueNanos)));
+        }
+        writes.forEach(CompletableFuture::join);
+        return latencies;
+    }
+
+    private static Future<?> after(int seconds) {
+        return new CompletableFuture<Boolean>().completeOnTimeout(true, seconds, TimeUnit.SECONDS);
+    }
+
+    /** A record that is lost here fails its consumer. */
+    private void fill(Cluster cluster, String topic, int records) {
+        LoadClient client = (kafkaClient ? LoadClients.KAFKA : LoadClients.FLOTILLA).client();
+        try (LoadProducer producer = client.producer(cluster.bootstrap(), topic, LoadClient.BULK)) {
+            for (int i = 0; i < records; i++) {
+                producer.send(0, VALUE, failure -> {});
+            }
+            producer.flush();
+        }
+    }
+
+    private static void create(Admin admin, String topic, List<Integer> replicas) {
+        admin.createTopics(List.of(new NewTopic(topic, 0, 0, Map.of(), Map.of(0, replicas))))
+                .get(0)
+                .error()
+                .ifPresent(error -> {
+                    throw error.exception();
+                });
+    }
+
+    private static int leaderEpoch(Admin admin) {
+        return Objects.requireNonNull(admin.describeTopics(List.of(BYSTANDER)).get(BYSTANDER))
+                .partitions()
+                .get(0)
+                .leaderEpoch();
+    }
+}
