@@ -21,6 +21,9 @@ final class IndexFiles {
     /** Snapshots kept in addition to the newest, for truncations below it. */
     private static final int OLDER_SNAPSHOTS = 2;
 
+    /** A larger snapshot is dropped if the log rolls again before it is written, so that they do not pile up. */
+    private static final int SUPERSEDED_SNAPSHOT_BYTES_MAX = 4 << 10;
+
     private final List<RolledSegment> finished = new ArrayList<>();
 
     /** Bytes of batches that no written or pending index file covers, and that recovery would have to replay. */
@@ -31,8 +34,11 @@ final class IndexFiles {
 
     private @Nullable ByteBuffer epochs;
 
-    /** A rolled segment and the producer snapshot at its end. */
-    record RolledSegment(LogSegment segment, SegmentSummary summary, ByteBuffer producers) {}
+    /** A rolled segment and the producer snapshot at its end, unless that was dropped. */
+    record RolledSegment(
+            LogSegment segment,
+            SegmentSummary summary,
+            @Nullable ByteBuffer producers) {}
 
     /** The files that one flush writes; immutable. */
     record PendingWrite(
@@ -49,8 +55,10 @@ final class IndexFiles {
                 if (!each.segment().isMarkedDeleted()) {
                     replace(storage, each.segment().indexPath(), each.summary().encode());
                 }
-                long after = each.summary().nextOffset();
-                replace(storage, storage.path(LogFileNames.name(after, LogFileNames.PRODUCERS)), each.producers());
+                if (each.producers() != null) {
+                    long after = each.summary().nextOffset();
+                    replace(storage, storage.path(LogFileNames.name(after, LogFileNames.PRODUCERS)), each.producers());
+                }
             }
             storage.disk().syncDirectory(storage.folder());
         }
@@ -73,6 +81,10 @@ final class IndexFiles {
 
     /** Queues the files of a segment that receives no more appends. */
     void onRoll(LogSegment segment, LeaderEpochCache epochCache, ProducerState producers) {
+        finished.replaceAll(
+                each -> each.producers() != null && each.producers().remaining() > SUPERSEDED_SNAPSHOT_BYTES_MAX
+                        ? new RolledSegment(each.segment(), each.summary(), null)
+                        : each);
         finished.add(new RolledSegment(segment, segment.summary(), producers.encode()));
         epochs = epochCache.encode(segment.nextOffset());
         bytesUncovered = 0;
@@ -106,7 +118,8 @@ final class IndexFiles {
     }
 
     void written(PendingWrite batch) {
-        finished.removeAll(batch.finished());
+        batch.finished()
+                .forEach(written -> finished.removeIf(each -> each.summary().equals(written.summary())));
         if (epochs == batch.epochs()) {
             epochs = null;
         }

@@ -6,6 +6,7 @@ import io.flotilla.broker.log.Batches;
 import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.LogOnDisk;
 import io.flotilla.broker.log.TransactionalBatches;
+import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
@@ -150,6 +151,22 @@ class ProducerStateBudgetTest {
         assertThat(budget.usedBytes()).isEqualTo(60L * ProducerStateEntry.HEAP_BYTES);
         copy.log.truncateFullyAndStartAt(500);
         assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void onlyTheNewestLargeSnapshotWaitsForAFlush() {
+        var world = new LogOnDisk(new LogConfig(2_000, 200, budget.limits()));
+        LongStream.range(0, 500).forEach(id -> world.append(0, first(id)));
+        world.sync();
+        ProducerState before = world.log.producers();
+        world.log.close();
+
+        assertThat(world.disk.list("p").stream()
+                        .filter(name -> LogFileNames.parseOffset(name, LogFileNames.PRODUCERS)
+                                        .orElse(0)
+                                > 100))
+                .hasSize(1);
+        assertThat(world.open(world.disk).producers()).isEqualTo(before);
     }
 
     /** Adds producers until one is rejected, and returns its id. */
