@@ -39,7 +39,7 @@ final class ReleasedData implements AutoCloseable {
     private final String endpoint;
     private final Admin admin;
 
-    /** Starts a node on {@code home/data}. Nothing expires or is compacted, however old the data gets. */
+    /** Starts a node on {@code home/data}. No record expires or is compacted, however old the data gets. */
     ReleasedData(Path home, Map<String, String> overrides) {
         var endpoints =
                 FreePorts.take(3).stream().map(port -> "127.0.0.1:" + port).toList();
@@ -54,7 +54,6 @@ final class ReleasedData implements AutoCloseable {
         properties.put("log.dirs", home.resolve("data").toString());
         properties.put("log.free.bytes.min", "1024"); // also the size of the incompressible ballast file
         properties.put("log.retention.ms", "-1");
-        properties.put("producer.id.expiration.ms", Long.toString(Long.MAX_VALUE));
         properties.put("log.cleaner.backoff.ms", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.retention.minutes", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.topic.num.partitions", "2");

@@ -38,7 +38,7 @@ class ReleasedDataTest {
         List<String> security = level < 7 ? List.of() : Files.readAllLines(fixture.resolve(ReleasedData.SECURITY));
         ReleasedData.tar("-xzf", fixture.resolve(ReleasedData.ARCHIVE).toString(), "-C", home.toString());
         var configs = Files.readAllLines(fixture.resolve(ReleasedData.CONFIGS));
-        try (var data = new ReleasedData(home, Map.of())) {
+        try (var data = new ReleasedData(home, Map.of("producer.id.expiration.ms", Long.toString(Long.MAX_VALUE)))) {
             data.awaitReady();
             assertThat(data.content())
                     .containsExactlyElementsOf(Files.readAllLines(fixture.resolve(ReleasedData.CONTENT)));
