@@ -4,11 +4,13 @@ import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.quorum.raft.network.PeerAddresses;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeer;
@@ -34,11 +36,18 @@ final class Membership {
     private final RaftServer server;
     private final RaftServer.Division division;
     private final ClientId client;
+    private final PeerAddresses addresses;
 
     Membership(RaftServer server, RaftServer.Division division, ClientId client) {
         this.server = server;
         this.division = division;
         this.client = client;
+        this.addresses = new PeerAddresses(server);
+    }
+
+    /** Makes this node connect to each voter at its address in the latest configuration. */
+    void updateAddresses(Executor closer) {
+        current().forEach(peer -> addresses.update(peer, closer));
     }
 
     /** Blocks until the node has caught up and become a voter, or the change fails. */
@@ -48,6 +57,7 @@ final class Membership {
         if (rejection.isPresent()) {
             return rejection.get();
         }
+        addresses.update(Peers.of(voter), Runnable::run);
         List<RaftPeer> changed = new ArrayList<>(current);
         changed.add(Peers.of(voter, internalEndpoint));
         return change(current, changed, callId);

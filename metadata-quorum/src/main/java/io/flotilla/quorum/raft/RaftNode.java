@@ -257,6 +257,10 @@ final class RaftNode {
         server.getServerRpc().handleException(Peers.id(voter.id()), new IOException("stale connection"), true);
     }
 
+    void updateAddresses() {
+        membership.updateAddresses(runtime.pool());
+    }
+
     void adjustElectionTimeout() {
         timeouts.tick(runtime.clock().nanos());
     }

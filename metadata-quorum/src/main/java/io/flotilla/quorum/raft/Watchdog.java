@@ -93,6 +93,7 @@ final class Watchdog implements AutoCloseable {
             stopIfDivisionDied();
             node.verifyLeadership();
             node.adjustElectionTimeout();
+            node.updateAddresses();
             disk.tick(() -> commitNoOp.accept(NO_OP_TIMEOUT));
             appendNoOpForReturnedFollowers();
             checkConnections();

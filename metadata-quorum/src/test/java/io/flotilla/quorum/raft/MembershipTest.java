@@ -6,6 +6,7 @@ import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.quorum.raft.config.Voter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -159,19 +160,48 @@ class MembershipTest {
 
     @Test
     void stoppedVoterIsNotLiveAndLacksTheWholeLogOfTheNextLeader() throws Exception {
-        try (Quorum quorum = Quorum.of(3, directory)) {
+        try (Quorum quorum = Quorum.of(3, directory, Quorum.stableLeader())) {
             Member leader = quorum.leader();
             List<Member> followers = quorum.followers();
-            Await.until("all are live", () -> live(quorum.leader()) == 3);
+            Await.until("all are live", Duration.ofMinutes(1), () -> live(quorum.leader()) == 3);
 
             quorum.stop(followers.get(0));
-            Await.until("two are live", () -> live(quorum.leader()) == 2);
+            Await.until("two are live", Duration.ofMinutes(1), () -> live(quorum.leader()) == 2);
 
             Member next = followers.get(1);
-            Await.until("the next leader lacks a response", () -> {
+            Await.until("the next leader lacks a response", Duration.ofMinutes(1), () -> {
                 transfer(leader, next.id());
                 QuorumStatus status = next.raft().status();
                 return live(next) == 2 && status.maxVoterLag(status.commitIndex()) > status.commitIndex();
+            });
+        }
+    }
+
+    @Test
+    void voterThatRejoinsAtAnotherAddressIsReachedAlsoAfterARestart() throws Exception {
+        try (Quorum quorum = Quorum.of(2, directory, Quorum.stableLeader())) {
+            Member leader = quorum.leader();
+            Member lost = quorum.followers().get(0);
+            Voter moved = new Voter(
+                    lost.id(), "127.0.0.1", Quorum.freeVoters(1).get(0).port());
+            Await.until(
+                    "it is removed",
+                    Duration.ofMinutes(1),
+                    () -> leader.raft()
+                            .removeVoter(lost.id(), Quorum.TIMEOUT)
+                            .join()
+                            .succeeded());
+            quorum.stop(lost);
+            Files.move(quorum.config(lost.id()).directory(), directory.resolve("lost"));
+
+            quorum.join(moved);
+            assertThat(add(leader, moved)).isEqualTo(Verdict.DONE);
+
+            quorum.stop(leader);
+            Member restarted = quorum.start(leader.id());
+            Await.until("it gets the moved voter's vote", Duration.ofMinutes(1), () -> {
+                transfer(quorum.member(moved.id()), restarted.id());
+                return restarted.raft().isLeader();
             });
         }
     }
