@@ -3,7 +3,7 @@ package io.flotilla.model.image;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 14);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 15);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
@@ -75,6 +75,9 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on: a partition that is created below min ISR has its other replicas in the ELR. */
     public static final int INITIAL_ELR = 14;
+
+    /** From this level on: the cached responses to administrative requests are also limited by size. */
+    public static final int BOUNDED_RESPONSES = 15;
 
     public FeatureRange {
         if (min < 1 || max < min) {

@@ -116,7 +116,7 @@ public record MetadataImage(
                 topicsUnder(level, brokerConfigs),
                 brokerConfigs,
                 nextProducerId,
-                requests,
+                requests.trimmedFor(level),
                 security,
                 groupConfigs);
     }
@@ -187,7 +187,7 @@ public record MetadataImage(
                 topics,
                 brokerConfigs,
                 nextProducerId,
-                newRequests,
+                newRequests.trimmedFor(featureLevel),
                 security,
                 groupConfigs);
     }

@@ -101,6 +101,26 @@ class SnapshotTest {
                 .isEqualTo(1);
     }
 
+    @Test
+    void cachedResponsesAreLimitedBySizeFromTheUpgradeOn() {
+        List<MetadataRecord> records = new ArrayList<>(HISTORY);
+        for (int i = 0; i < 10; i++) {
+            records.add(new ResponseCached(new UUID(99, i), new byte[1 << 20]));
+        }
+        MetadataImage before = Replay.all(MetadataImage.EMPTY, records);
+        MetadataImage upgraded = Replay.all(before, List.of(new FeatureLevelSet(FeatureRange.BOUNDED_RESPONSES)));
+        List<MetadataRecord> snapshot = new ArrayList<>();
+        Snapshot.records(upgraded, snapshot::add);
+        MetadataImage later = Replay.all(upgraded, List.of(new ResponseCached(REQUEST, new byte[5 << 20])));
+
+        assertThat(before.requests().oldestFirst()).hasSize(11);
+        assertThat(upgraded.requests().oldestFirst())
+                .hasSize(4)
+                .endsWith(new UUID(99, 9))
+                .isEqualTo(Replay.all(MetadataImage.EMPTY, snapshot).requests().oldestFirst());
+        assertThat(later.requests().responses()).containsOnlyKeys(REQUEST);
+    }
+
     private static PartitionState partition(int leader, int epoch) {
         return new PartitionState(
                 List.of(new Replica(1, 4), new Replica(2, 4)),
