@@ -8,6 +8,7 @@ import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.BrokerRemoved;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
+import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
@@ -27,10 +28,13 @@ import java.util.function.Predicate;
 
 /** The brokers and topics that one metadata revision changed, for sending to watchers. Immutable. */
 final class WatchDelta {
+    /** Heap estimate for what a typical record adds to an image. */
+    private static final int RECORD_BYTES = 256;
+
     private final MetadataImage after;
     private final long previousRevision;
     private final boolean changesAcls;
-    private final int records;
+    private final int recordsWeight;
     private final Set<Integer> brokers = new LinkedHashSet<>();
     private final Set<TopicId> topics = new LinkedHashSet<>();
     private final Map<TopicId, String> removedTopics = new LinkedHashMap<>();
@@ -38,7 +42,10 @@ final class WatchDelta {
     private WatchDelta(MetadataChange change, MetadataDelta delta) {
         this.after = change.after();
         this.previousRevision = change.before().revision();
-        this.records = delta.records().size();
+        this.recordsWeight = delta.records().stream()
+                .mapToInt(record ->
+                        record instanceof ResponseCached cached ? 1 + cached.response().length / RECORD_BYTES : 1)
+                .sum();
         this.changesAcls = delta.records().stream().anyMatch(AclSet.class::isInstance);
         if (change.changesTopicDefaults()) {
             topics.addAll(after.topics().byId().keySet());
@@ -80,9 +87,9 @@ final class WatchDelta {
         return changesAcls;
     }
 
-    /** About how many objects this delta's image does not share with the previous one. */
+    /** What this delta's image does not share with the previous one, in typical records. */
     int weight() {
-        return Math.max(records, topics.size());
+        return Math.max(recordsWeight, topics.size());
     }
 
     long revision() {
