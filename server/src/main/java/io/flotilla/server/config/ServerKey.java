@@ -326,7 +326,7 @@ public enum ServerKey {
             "134217728",
             ValueCheck.between(1 << 20, Long.MAX_VALUE),
             "deduplication memory across all cleaner threads, 27 bytes per key, allocated during "
-                    + "compaction; a log with more dirty keys takes several passes"),
+                    + "compaction; a log with more dirty keys takes several passes; if unset, at most 1/8 of the heap"),
     LOG_CLEANER_BACKOFF_MS(
             "log.cleaner.backoff.ms",
             "15000",
@@ -542,7 +542,7 @@ public enum ServerKey {
             "group.coordinator.max.groups",
             "20000",
             ValueCheck.between(1, Integer.MAX_VALUE),
-            "a broker that coordinates this many groups rejects new ones"),
+            "a broker that coordinates this many groups rejects new ones; if unset, at most one per 8 KiB of heap"),
     GROUP_COORDINATOR_MEMBERS_MAX_BYTES(
             "group.coordinator.members.max.bytes",
             "0",
@@ -589,12 +589,14 @@ public enum ServerKey {
             "kv.max.bytes",
             "33554432",
             ValueCheck.between(1 << 16, 1L << 30),
-            "heap for the keys of the key-value store; writes that would exceed it fail; set it alike on all brokers"),
+            "heap for the keys of the key-value store; writes that would exceed it fail; set it alike on all brokers;"
+                    + " if unset, at most 1/8 of the heap"),
     KV_HISTORY_MAX_BYTES(
             "kv.history.max.bytes",
             "16777216",
             ValueCheck.between(1 << 14, 1L << 30),
-            "heap for the key-value store's recent changes, from which watches resume and retries get their results"),
+            "heap for the key-value store's recent changes, from which watches resume and retries get their results;"
+                    + " if unset, at most 1/32 of the heap"),
     KV_REPLICATION_FACTOR(
             "kv.replication.factor",
             "0",
