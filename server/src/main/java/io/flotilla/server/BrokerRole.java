@@ -11,6 +11,7 @@ import io.flotilla.broker.worker.Workers;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.api.ShareSessionCache;
+import io.flotilla.model.disk.Disk;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
@@ -74,20 +75,31 @@ final class BrokerRole implements AutoCloseable {
      * is unusable.
      */
     static BrokerRole open(
-            NodeConfig config, Clock clock, NodeThreads threads, FatalFaultHandler faultHandler, NodeSecurity security)
+            NodeConfig config,
+            UnaryOperator<Disk> disks,
+            Clock clock,
+            NodeThreads threads,
+            FatalFaultHandler faultHandler,
+            NodeSecurity security)
             throws StartupException {
         ClientNetwork.checkFits(config.network());
         return open(
                 new BrokerContext(config, BrokerPorts.real(clock, threads, security::openChannel), security),
+                disks,
                 threads,
                 faultHandler,
                 STOP_MS_MAX);
     }
 
     /** @param stopMsMax how long to wait for partitions to stop; after that, no clean shutdown marker is written */
-    static BrokerRole open(BrokerContext base, NodeThreads threads, FatalFaultHandler faultHandler, long stopMsMax)
+    static BrokerRole open(
+            BrokerContext base,
+            UnaryOperator<Disk> disks,
+            NodeThreads threads,
+            FatalFaultHandler faultHandler,
+            long stopMsMax)
             throws StartupException {
-        LogDirectories directories = LogDirectories.open(base, threads, faultHandler);
+        LogDirectories directories = LogDirectories.open(base, disks, threads, faultHandler);
         LogManager logs = new LogManager(directories.all());
         long beganNanos = base.clock.nanos();
         CompletionStage<Void> recovered = logs.recover(directories::threadsOf)
@@ -134,8 +146,8 @@ final class BrokerRole implements AutoCloseable {
                 base.config.controller()
                         ? reason -> LOG.warn("Set process.roles=controller and restart this node: {}", reason)
                         : faultHandler::removed);
-        this.network = new ClientNetwork(
-                config.network(), base.budget, base.ports.readers().cached(), base.clock, base.security);
+        this.network =
+                new ClientNetwork(config.network(), base.budget, base.ports.readers(), base.clock, base.security);
         for (PartitionLoop loop : broker.partitionLoops()) {
             loop.start(directories.workers(), threads.single("partition-timer"));
         }

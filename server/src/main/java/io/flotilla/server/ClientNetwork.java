@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.api.metadata.WatchManager;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.ConnectionQuotas;
 import io.flotilla.broker.network.MemoryBudget;
@@ -33,7 +34,6 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,7 +68,7 @@ final class ClientNetwork implements AutoCloseable {
 
     private final List<KafkaAcceptor> kafkaAcceptors = new CopyOnWriteArrayList<>();
 
-    ClientNetwork(NetworkConfig config, MemoryBudget budget, Executor readers, Clock clock, NodeSecurity security) {
+    ClientNetwork(NetworkConfig config, MemoryBudget budget, LogReaders readers, Clock clock, NodeSecurity security) {
         this.security = security;
         this.config = config;
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, clock);

@@ -1,8 +1,10 @@
 package io.flotilla.server;
 
+import io.flotilla.model.disk.Disk;
 import io.flotilla.server.config.NodeConfig;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,13 +17,18 @@ public final class EmbeddedServer implements AutoCloseable {
     private final AtomicReference<@Nullable Throwable> fault = new AtomicReference<>();
     private volatile boolean closed;
 
-    private EmbeddedServer(NodeConfig config) {
-        this.node = new Node(config);
+    private EmbeddedServer(NodeConfig config, UnaryOperator<Disk> disks) {
+        this.node = new Node(config, disks);
     }
 
     /** Returns once the listeners are open; throws IllegalStateException, with nothing left running, on failure. */
     public static EmbeddedServer start(NodeConfig config) {
-        EmbeddedServer server = new EmbeddedServer(config);
+        return start(config, UnaryOperator.identity());
+    }
+
+    /** Also wraps the disk of each log directory, so that a test can inject faults. */
+    public static EmbeddedServer start(NodeConfig config, UnaryOperator<Disk> disks) {
+        EmbeddedServer server = new EmbeddedServer(config, disks);
         server.startNode();
         return server;
     }

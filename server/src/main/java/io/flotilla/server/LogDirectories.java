@@ -16,6 +16,7 @@ import io.flotilla.broker.log.scrub.ReplicaComparator;
 import io.flotilla.broker.log.scrub.ScrubScheduler;
 import io.flotilla.broker.log.segment.IndexBudget;
 import io.flotilla.broker.worker.Workers;
+import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.time.Clock;
@@ -42,6 +43,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +65,7 @@ final class LogDirectories implements AutoCloseable {
     private final List<ExecutorService> writers = new ArrayList<>();
 
     private final DiskProbes probes;
+    private final UnaryOperator<Disk> disks;
     private final SyncWatch syncs;
     private final OpenFileCache openFiles;
     private final ProducerStateBudget producers;
@@ -74,10 +77,16 @@ final class LogDirectories implements AutoCloseable {
     /** Null until the log cleaners start. */
     private @Nullable SharedCleanerThrottle throttle;
 
-    private LogDirectories(SyncWatch syncs, OpenFileCache openFiles, LogMemory memory, NodeThreads threads) {
+    private LogDirectories(
+            UnaryOperator<Disk> disks,
+            SyncWatch syncs,
+            OpenFileCache openFiles,
+            LogMemory memory,
+            NodeThreads threads) {
         this.producers = new ProducerStateBudget(memory.producers());
         this.indexes = new IndexBudget(memory.indexBytes());
         this.probes = new DiskProbes(threads);
+        this.disks = disks;
         this.syncs = syncs;
         this.openFiles = openFiles;
         this.mover = threads.single("log-mover");
@@ -97,12 +106,14 @@ final class LogDirectories implements AutoCloseable {
      *
      * @param base provides the config and clock, and reports a failed directory to the controller
      */
-    static LogDirectories open(BrokerContext base, NodeThreads threads, FatalFaultHandler faultHandler)
+    static LogDirectories open(
+            BrokerContext base, UnaryOperator<Disk> disks, NodeThreads threads, FatalFaultHandler faultHandler)
             throws StartupException {
         NodeConfig config = base.config;
         Clock clock = base.clock;
         int openFilesMax = FileDescriptors.forLogFiles(config.storage().openFilesMax(), FileDescriptors.limit());
         LogDirectories opened = new LogDirectories(
+                disks,
                 base.traffic.ofDisks(),
                 new OpenFileCache(openFilesMax),
                 config.storage().memory(),
@@ -198,7 +209,7 @@ final class LogDirectories implements AutoCloseable {
     private void add(Path path, NodeConfig config, NodeThreads threads, Consumer<DiskException> onFailure) {
         Executor recovery = threads.fixed("log-recovery", config.storage().recoveryThreads());
         LogDirectory directory = LogDirectory.open(
-                FileDisk.at(path, syncs, openFiles),
+                disks.apply(FileDisk.at(path, syncs, openFiles)),
                 new DirectorySettings(
                         config.clusterId(),
                         config.nodeId(),

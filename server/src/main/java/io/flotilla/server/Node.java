@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.broker.network.PeerTransport;
 import io.flotilla.broker.rpc.ListenerOptions;
+import io.flotilla.model.disk.Disk;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
@@ -45,6 +46,7 @@ final class Node implements AutoCloseable {
     private static final int AUTHENTICATOR_THREADS_MAX = 2;
 
     private final NodeConfig config;
+    private final UnaryOperator<Disk> disks;
     private final StatusPages pages;
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final CountDownLatch started = new CountDownLatch(1);
@@ -57,6 +59,11 @@ final class Node implements AutoCloseable {
     private volatile boolean stopping;
 
     Node(NodeConfig config) {
+        this(config, UnaryOperator.identity());
+    }
+
+    Node(NodeConfig config, UnaryOperator<Disk> disks) {
+        this.disks = disks;
         this.config = config;
         this.pages = new StatusPages(config);
     }
@@ -181,7 +188,7 @@ final class Node implements AutoCloseable {
             @Nullable QuorumStartup quorum)
             throws StartupException {
         try {
-            return opened(BrokerRole.open(config, clock, threads, faultHandler, security));
+            return opened(BrokerRole.open(config, disks, clock, threads, faultHandler, security));
         } catch (StartupException | RuntimeException e) {
             if (quorum != null) {
                 quorum.abort();

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +34,7 @@ class BrokerRoleTest {
 
     @Test
     void cleanShutdownWritesTheMarker() throws Exception {
-        BrokerRole broker = BrokerRole.open(base(), threads, faultHandler, LONG_TIMEOUT_MS);
+        BrokerRole broker = BrokerRole.open(base(), UnaryOperator.identity(), threads, faultHandler, LONG_TIMEOUT_MS);
         assertThat(directory.resolve(CLEAN_STOP)).doesNotExist();
 
         broker.close();
@@ -44,7 +45,7 @@ class BrokerRoleTest {
     @Test
     void partitionStopTimeoutSkipsTheCleanShutdownMarker() throws Exception {
         BrokerContext base = base();
-        BrokerRole broker = BrokerRole.open(base, threads, faultHandler, SHORT_TIMEOUT_MS);
+        BrokerRole broker = BrokerRole.open(base, UnaryOperator.identity(), threads, faultHandler, SHORT_TIMEOUT_MS);
         CountDownLatch stuck = new CountDownLatch(1);
         base.ports.metadataLoop().execute(() -> awaitEnd(stuck));
 

@@ -1,5 +1,6 @@
 package io.flotilla.broker.network;
 
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.MessageBytes;
 import io.flotilla.model.wire.OutgoingMarshaller;
@@ -26,7 +27,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -46,11 +46,12 @@ public final class ClientTransport {
     private final Set<ChannelHandlerContext> connections = ConcurrentHashMap.newKeySet();
     private final AtomicInteger streams = new AtomicInteger();
 
-    /** @param readers reads file-backed responses, and may block */
-    public ClientTransport(MemoryBudget budget, int messageBytesMax, Executor readers, Clock clock) {
+    /** @param readers read file-backed responses */
+    public ClientTransport(MemoryBudget budget, int messageBytesMax, LogReaders readers, Clock clock) {
         this.budget = budget;
         this.messageBytesMax = messageBytesMax;
-        this.writers = new ResponseWriters(budget, readers, clock);
+        this.writers =
+                new ResponseWriters(budget, slice -> slice == null ? readers.cached() : readers.executor(slice), clock);
         this.clock = clock;
         this.evictions = new ThrottledWarning(ClientTransport.class, clock);
     }

@@ -40,7 +40,7 @@ public final class PeerTransport implements ServerInterceptor {
     public PeerTransport(MethodDescriptor<?, ?> method, Executor readers, Clock clock) {
         this.methodName = method.getFullMethodName();
         MemoryBudget budget = new MemoryBudget(Long.MAX_VALUE, Long.MAX_VALUE, clock);
-        this.writers = new ResponseWriters(budget, readers, clock);
+        this.writers = new ResponseWriters(budget, slice -> readers, clock);
         this.unlimited = budget.connect(reason -> {});
     }
 

@@ -333,7 +333,7 @@ final class ResponseWriter {
     private void resumePumping() {
         pumping = true;
         try {
-            writers.readers().execute(this::pump);
+            writers.readerOf(slices.peek()).execute(this::pump);
         } catch (RejectedExecutionException shuttingDown) {
             abortPumping();
         }

@@ -1,20 +1,23 @@
 package io.flotilla.broker.network;
 
+import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.model.time.Clock;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The {@link ResponseWriter}s of one listener, and what they share. Thread-safe. */
 final class ResponseWriters {
     private final MemoryBudget budget;
-    private final Executor readers;
+    private final Function<@Nullable LogSlice, Executor> readers;
     private final Clock clock;
     private final ThrottledWarning stalls;
     private final Set<ResponseWriter> active = ConcurrentHashMap.newKeySet();
 
-    /** @param readers reads file-backed responses, and may block */
-    ResponseWriters(MemoryBudget budget, Executor readers, Clock clock) {
+    /** @param readers where to read the rest of a response, given its slice if that is known */
+    ResponseWriters(MemoryBudget budget, Function<@Nullable LogSlice, Executor> readers, Clock clock) {
         this.budget = budget;
         this.readers = readers;
         this.clock = clock;
@@ -25,8 +28,8 @@ final class ResponseWriters {
         return budget;
     }
 
-    Executor readers() {
-        return readers;
+    Executor readerOf(@Nullable LogSlice slice) {
+        return readers.apply(slice);
     }
 
     long nowNanos() {

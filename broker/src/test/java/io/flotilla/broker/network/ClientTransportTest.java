@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.model.wire.OutgoingMarshaller;
 import io.flotilla.model.wire.RegionBytes;
@@ -85,7 +86,8 @@ class ClientTransportTest {
                 .addMethod(method, (call, headers) -> new Echo(call))
                 .addMethod(BURST, ServerCalls.asyncServerStreamingCall(ClientTransportTest::sendBurst))
                 .build();
-        server = new ClientTransport(budget, MESSAGE_BYTES_MAX, readers, new SystemClock())
+        server = new ClientTransport(
+                        budget, MESSAGE_BYTES_MAX, new LogReaders(readers, new SystemClock()), new SystemClock())
                 .configure(
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                         List.of(service),

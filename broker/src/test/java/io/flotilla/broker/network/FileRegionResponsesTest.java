@@ -11,6 +11,7 @@ import io.flotilla.broker.log.disk.FileDisk;
 import io.flotilla.broker.log.disk.OpenFileCache;
 import io.flotilla.broker.log.disk.SyncWatch;
 import io.flotilla.broker.log.producer.ProducerLimits;
+import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.rpc.Await;
 import io.flotilla.broker.rpc.BatchesResponse;
@@ -98,7 +99,8 @@ class FileRegionResponsesTest {
     private final ExecutorService readers = Executors.newFixedThreadPool(2);
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(2, NioIoHandler.newFactory());
     private final MemoryBudget budget = new MemoryBudget(256 << 20, 10_000, clock);
-    private final ClientTransport transport = new ClientTransport(budget, 1 << 20, readers, clock);
+    private final ClientTransport transport =
+            new ClientTransport(budget, 1 << 20, new LogReaders(readers, clock), clock);
     private final AtomicLong copiedBytes = new AtomicLong();
     private final Semaphore queued = new Semaphore(0);
     private final Semaphore written = new Semaphore(0);

@@ -80,7 +80,7 @@ class SharedPortTest {
                 new FetchSessionCache(0, 0, clock),
                 new ShareSessionCache(),
                 new ThrottledWarning(KafkaContext.class, data.clock()));
-        server = new ClientTransport(budget, 1 << 20, Runnable::run, clock)
+        server = new ClientTransport(budget, 1 << 20, data.readers(), clock)
                 .configure(
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                         List.of(),

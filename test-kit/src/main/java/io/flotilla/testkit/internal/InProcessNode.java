@@ -1,23 +1,32 @@
 package io.flotilla.testkit.internal;
 
 import com.google.common.base.Throwables;
+import io.flotilla.model.disk.Disk;
 import io.flotilla.server.EmbeddedServer;
 import io.flotilla.server.config.NodeConfig;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A node in the test's JVM. Not thread-safe. */
 public final class InProcessNode implements TestNode {
     private final NodeConfig config;
+    private final UnaryOperator<Disk> disks;
     private @Nullable EmbeddedServer server;
 
     public InProcessNode(NodeConfig config) {
+        this(config, UnaryOperator.identity());
+    }
+
+    /** Wraps the disk of each log directory. */
+    public InProcessNode(NodeConfig config, UnaryOperator<Disk> disks) {
         this.config = config;
+        this.disks = disks;
     }
 
     @Override
     public void start() {
-        server = EmbeddedServer.start(config);
+        server = EmbeddedServer.start(config, disks);
     }
 
     @Override
