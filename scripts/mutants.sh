@@ -1,15 +1,17 @@
 #!/usr/bin/env bash
-# Runs the simulator against mutants (known replication bugs) to verify that it catches each one.
+# Checks that each mutant (a known bug) is caught: by an assertion of the test that it names, or else by an invariant of the
+# simulator. The test or seed must pass without the mutant. An exception, a logged error or a timeout is no catch.
 #
-# Usage: mutants.sh [NAME...] [--seeds N] [--from S] [--threads T] [--minutes M [--least L]]
+# Usage: mutants.sh [NAME...] [--simulate] [--seeds N] [--from S] [--threads T] [--minutes M [--least L]]
 #
 #   NAME...      mutants to run (default: all of testing/simulator/src/main/mutants)
-#   --seeds N    a mutant not caught within N seeds has escaped (default 240)
-#   --from S     first seed (default: the seed in the mutant's file, then from 1)
+#   --simulate   use the simulator also for the mutants that name a test; some need hundreds of seeds
+#   --seeds N    a mutant not caught within N seeds has escaped (default 240); implies --simulate
+#   --from S     first seed (default 1); implies --simulate
 #   --threads T  mutants to run in parallel (default: one per processor)
-#   --minutes M  start no new seed after M minutes; some mutants may stay undecided, but --least (15) must be caught
+#   --minutes M  start no test or seed after M minutes; some mutants may stay undecided, but --least (15) must be caught
 #
-# Prints for each mutant the rule that it violates, the predicate that caught it, the number of seeds run and the seed that failed.
+# Prints for each mutant the rule that it violates, and the test, or the invariant and seed, that caught it.
 # Exits with 1 if a mutant escaped or too few were caught in time. To trace one: simulate.sh --mutant NAME --seeds 1 --from S --trace
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -19,6 +21,7 @@ case "${1:-}" in
   -h | --help) usage_of "$0"; exit 0 ;;
 esac
 require_build
+test_lib=$FLOTILLA_ROOT/testing/simulator/target/flotilla/lib
 JAVA_HOME=$(jdk_home)
 [ -n "$JAVA_HOME" ] || die "compiling mutants requires a JDK 17 or later; no javac found"
 export JAVA_HOME
@@ -27,5 +30,5 @@ exec env FLOTILLA_LOG_LEVEL="${FLOTILLA_LOG_LEVEL:-OFF}" \
   "$(java_command)" -Xmx1500m -XX:ReservedCodeCacheSize=768m -XX:+UseParallelGC -XX:ParallelGCThreads=1 \
   -XX:+UseTransparentHugePages -XX:+EnableDynamicAgentLoading -Djdk.attach.allowAttachSelf=true \
   $(patience 20) \
-  -cp "$FLOTILLA_LIB/*:$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib/*" \
+  -cp "$FLOTILLA_LIB/*:$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib/*:$test_lib/*" \
   io.flotilla.chaos.Main mutants --sources "$FLOTILLA_ROOT" "$@"

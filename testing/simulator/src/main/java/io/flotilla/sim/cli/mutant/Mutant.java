@@ -5,7 +5,6 @@ import io.flotilla.sim.run.Workload;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
@@ -20,7 +19,7 @@ import java.util.stream.Stream;
  * @param predicate the invariant that should catch it
  * @param workload the optional header that limits its seeds to those with this workload; empty without it
  * @param fault the optional header that limits its seeds to those that plan this kind of fault; empty without it
- * @param knownSeed the optional header {@code seed:}, a seed that has caught it before
+ * @param test the optional header that names the test that catches it, as {@code Class#method}; empty without it
  */
 record Mutant(
         String name,
@@ -29,8 +28,9 @@ record Mutant(
         String predicate,
         String workload,
         String fault,
-        OptionalLong knownSeed,
+        String test,
         List<Edit> edits) {
+    private static final List<String> HEADERS = List.of("bug", "rule", "predicate", "workload", "fault", "test");
     private static final List<String> WORKLOADS =
             List.of("compaction", "gateway", "groups", "kv", "queues", "stale-coordinator", "transactions");
 
@@ -46,6 +46,10 @@ record Mutant(
             throw new IllegalArgumentException("mutant " + name + " has the fault '" + fault
                     + "', which none of its seeds injects; expected one of "
                     + faultsOf(workload).distinct().sorted().toList());
+        }
+        if (!test.isEmpty() && !test.matches("\\w+#\\w+")) {
+            throw new IllegalArgumentException(
+                    "mutant " + name + " has the test '" + test + "'; expected Class#method");
         }
         if (edits.isEmpty()) {
             throw new IllegalArgumentException("mutant " + name + " changes nothing");
@@ -74,10 +78,11 @@ record Mutant(
             edits.add(edit(lines.get(next).substring(2), lines.subList(next + 1, end)));
             next = end;
         }
-        String seed = head.get("seed");
-        if (seed != null && !seed.matches("[0-9]{1,18}")) {
-            throw new IllegalArgumentException(
-                    "mutant " + name + " has the seed '" + seed + "'; expected a number of 1 to 18 digits");
+        for (String key : head.keySet()) {
+            if (!HEADERS.contains(key)) {
+                throw new IllegalArgumentException(
+                        "mutant " + name + " has the unknown header '" + key + "'; expected one of " + HEADERS);
+            }
         }
         return new Mutant(
                 name,
@@ -86,7 +91,7 @@ record Mutant(
                 value(head, name, "predicate"),
                 head.getOrDefault("workload", ""),
                 head.getOrDefault("fault", ""),
-                seed == null ? OptionalLong.empty() : OptionalLong.of(Long.parseLong(seed)),
+                head.getOrDefault("test", ""),
                 edits);
     }
 
@@ -119,10 +124,12 @@ record Mutant(
         return new Edit(file, search, replacement);
     }
 
-    /** The seeds to try, without end: the known one, then the others from 1. */
-    LongStream seeds() {
-        return LongStream.concat(
-                knownSeed.stream(), seedsFrom(1).filter(seed -> !knownSeed.equals(OptionalLong.of(seed))));
+    String testClass() {
+        return test.substring(0, test.indexOf('#'));
+    }
+
+    String testMethod() {
+        return test.substring(test.indexOf('#') + 1);
     }
 
     /** The seeds with this mutant's workload and fault, without end. */

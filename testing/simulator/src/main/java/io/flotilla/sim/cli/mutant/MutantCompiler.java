@@ -1,5 +1,6 @@
 package io.flotilla.sim.cli.mutant;
 
+import io.flotilla.sim.cli.mutant.MutantSources.TestSource;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -7,6 +8,8 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -18,16 +21,19 @@ import javax.tools.JavaFileManager;
 import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.StandardJavaFileManager;
+import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
 /**
- * Compiles the patched files of mutants in memory, against this process's class path. Not thread-safe; closed by its
- * creator.
+ * Compiles the patched files and the tests of mutants in memory, against this process's class path. Not thread-safe;
+ * closed by its creator.
  */
 final class MutantCompiler implements AutoCloseable {
     private final JavaCompiler compiler;
     /** Caches the contents of the class path's jars across mutants. */
     private final StandardJavaFileManager classes;
+
+    private final Map<TestSource, Map<String, byte[]>> tests = new HashMap<>();
 
     MutantCompiler() {
         JavaCompiler installed = ToolProvider.getSystemJavaCompiler();
@@ -45,14 +51,30 @@ final class MutantCompiler implements AutoCloseable {
      * @return class files by binary name
      */
     Map<String, byte[]> compile(String mutant, Map<String, String> sources) {
-        Output output = new Output(classes);
-        StringWriter diagnostics = new StringWriter();
         List<SourceText> units = sources.entrySet().stream()
                 .map(source -> new SourceText(source.getKey(), source.getValue()))
                 .toList();
-        List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "-implicit:none", "--release", "17");
+        return compile("mutant " + mutant, units, List.of());
+    }
+
+    /** Compiles a test class and the fixtures that it uses, which scripts/build.sh does not build. */
+    Map<String, byte[]> compile(TestSource test) {
+        return tests.computeIfAbsent(
+                test,
+                absent -> compile(test.className(), classes.getJavaFileObjects(test.file()), List.of(test.folder())));
+    }
+
+    private Map<String, byte[]> compile(String name, Iterable<? extends JavaFileObject> units, List<Path> sourcePath) {
+        try {
+            classes.setLocationFromPaths(StandardLocation.SOURCE_PATH, sourcePath);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Output output = new Output(classes);
+        StringWriter diagnostics = new StringWriter();
+        List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "--release", "17");
         if (!compiler.getTask(diagnostics, output, null, options, null, units).call()) {
-            throw new IllegalArgumentException("mutant " + mutant + " does not compile any more:\n" + diagnostics);
+            throw new IllegalArgumentException(name + " does not compile any more:\n" + diagnostics);
         }
         return output.compiled();
     }

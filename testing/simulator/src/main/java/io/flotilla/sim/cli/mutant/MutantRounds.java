@@ -1,5 +1,6 @@
 package io.flotilla.sim.cli.mutant;
 
+import io.flotilla.sim.cli.mutant.MutantTrial.Verdict;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
@@ -9,18 +10,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Runs mutants in two rounds: first a few seeds each, which catch most mutants, then the remaining seeds for the rest.
- * So the mutants that need many seeds do not use up a time limit. Each thread has its own {@link SeedRunner}.
+ * Runs mutants in two rounds: first the test or a few seeds of each, which catch most mutants, then the remaining seeds
+ * for the rest. So the mutants that need many seeds do not use up a time limit.
  */
 final class MutantRounds {
     private static final long FIRST_ROUND_SEEDS = 4;
-    private static final ThreadLocal<SeedRunner> RUNNER = ThreadLocal.withInitial(SeedRunner::new);
 
     private final List<MutantTrial> trials;
     private final int threads;
     private final LongSupplier nanosLeft;
 
-    /** @param nanosLeft no further seed starts once this is not positive */
+    /** @param nanosLeft no further test or seed starts once this is not positive */
     MutantRounds(List<MutantTrial> trials, int threads, LongSupplier nanosLeft) {
         this.trials = List.copyOf(trials);
         this.threads = threads;
@@ -28,37 +28,37 @@ final class MutantRounds {
     }
 
     /**
-     * Runs until every mutant is caught or has run all its seeds, or time runs out.
+     * Runs until every mutant has a verdict, or time runs out.
      *
-     * @param caught called for each mutant as it is caught
+     * @param decided called for each mutant as it is caught or escapes
      */
-    void run(long seedsMax, Consumer<MutantTrial> caught) throws InterruptedException {
+    void run(Consumer<MutantTrial> decided) throws InterruptedException {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {
-            runRound(pool, trials, Math.min(FIRST_ROUND_SEEDS, seedsMax), caught);
-            List<MutantTrial> left =
-                    trials.stream().filter(trial -> !trial.isCaught()).toList();
-            runRound(pool, left, seedsMax, caught);
+            runRound(pool, trials, FIRST_ROUND_SEEDS, decided);
+            List<MutantTrial> left = trials.stream()
+                    .filter(trial -> trial.result().verdict() == Verdict.UNDECIDED)
+                    .toList();
+            runRound(pool, left, Long.MAX_VALUE, decided);
         } finally {
             pool.shutdownNow();
         }
     }
 
-    /** Runs each mutant until it is caught or has run {@code seeds} seeds in total. */
-    private void runRound(ExecutorService pool, List<MutantTrial> left, long seeds, Consumer<MutantTrial> caught)
+    private void runRound(ExecutorService pool, List<MutantTrial> left, long seeds, Consumer<MutantTrial> decided)
             throws InterruptedException {
         ExecutorCompletionService<MutantTrial> running = new ExecutorCompletionService<>(pool);
         for (MutantTrial trial : left) {
             running.submit(() -> {
-                trial.run(RUNNER.get(), seeds, () -> nanosLeft.getAsLong() > 0);
+                trial.run(seeds, () -> nanosLeft.getAsLong() > 0);
                 return trial;
             });
         }
         for (int i = 0; i < left.size(); i++) {
             try {
                 MutantTrial trial = running.take().get();
-                if (trial.isCaught()) {
-                    caught.accept(trial);
+                if (trial.result().verdict() != Verdict.UNDECIDED) {
+                    decided.accept(trial);
                 }
             } catch (ExecutionException e) {
                 throw new IllegalStateException("a mutant could not be run: " + e.getCause(), e.getCause());

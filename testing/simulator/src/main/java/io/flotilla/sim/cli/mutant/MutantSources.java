@@ -1,5 +1,6 @@
 package io.flotilla.sim.cli.mutant;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -8,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Reads the mutants, and the files that they patch, from the source tree. */
+/** Reads the mutants, the files that they patch and their tests from the source tree. */
 final class MutantSources {
     private static final String FOLDER = "testing/simulator/src/main/mutants";
     private static final String SUFFIX = ".mutant";
@@ -50,6 +51,28 @@ final class MutantSources {
     /** The patched contents of the files that the mutant changes, by path. */
     Map<String, String> changedFiles(Mutant mutant) {
         return mutant.sources(file -> read(root.resolve(file)));
+    }
+
+    /** A test class, and the source folder that holds it and its fixtures. */
+    record TestSource(Path folder, Path file) {
+        String className() {
+            return folder.relativize(file).toString().replace(".java", "").replace(File.separatorChar, '.');
+        }
+    }
+
+    /** Finds the mutant's test in the module of its first hunk. */
+    TestSource testOf(Mutant mutant) {
+        Path folder = root.resolve(mutant.edits().get(0).file().replaceFirst("/src/main/.*", "/src/test/java"));
+        try (Stream<Path> files = Files.walk(folder)) {
+            return files.filter(file -> file.endsWith(mutant.testClass() + ".java"))
+                    .filter(file -> read(file).contains("void " + mutant.testMethod() + "("))
+                    .findFirst()
+                    .map(file -> new TestSource(folder, file))
+                    .orElseThrow(() -> new IllegalArgumentException(
+                            folder + " has no test " + mutant.test() + "; update the mutant " + mutant.name()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static String read(Path file) {

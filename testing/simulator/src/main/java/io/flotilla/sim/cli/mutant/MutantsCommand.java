@@ -2,6 +2,8 @@ package io.flotilla.sim.cli.mutant;
 
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.sim.cli.mutant.MutantSources.TestSource;
+import io.flotilla.sim.cli.mutant.MutantTrial.Verdict;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -20,13 +22,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Runs each mutant in the simulator until a seed catches it, or writes a mutant's classes for debugging. */
+/** Checks that each mutant is caught by its test or by the simulator, or writes a mutant's classes for debugging. */
 @Command(
         name = "mutants",
-        description = "Run known bugs of replication under the simulator until each is caught.",
+        description = "Check that each known bug is caught by its test or by an invariant of the simulator.",
         mixinStandardHelpOptions = true)
 public final class MutantsCommand implements Callable<Integer> {
-    private static final String ROW = "%-38s %-28s %-24s %-24s %5s %8s%n";
+    private static final String ROW = "%-38s %-34s %-9s %s%n";
+    private static final long SEEDS_DEFAULT = 240;
     private static final double NANOS_PER_MINUTE = 60e9;
 
     @Spec
@@ -36,19 +39,24 @@ public final class MutantsCommand implements Callable<Integer> {
     @Parameters(arity = "0..*", paramLabel = "NAME", description = "mutants to run; default: all")
     private List<String> names = List.of();
 
+    @Option(names = "--simulate", description = "use the simulator also for the mutants that name a test")
+    private boolean simulate;
+
     @Option(
             names = "--seeds",
-            defaultValue = "240",
-            description = "a mutant that survives this many seeds has escaped; default: ${DEFAULT-VALUE}")
-    private long seeds;
+            description =
+                    "a mutant that survives this many seeds has escaped; implies --simulate; default: " + SEEDS_DEFAULT)
+    private @Nullable Long seeds;
 
-    @Option(names = "--from", description = "first seed; default: the seed in the mutant's file, then from 1")
+    @Option(names = "--from", description = "first seed; implies --simulate; default: 1")
     private @Nullable Long first;
 
     @Option(names = "--threads", description = "mutants at a time; default: one for each processor")
     private int threads = Runtime.getRuntime().availableProcessors();
 
-    @Option(names = "--minutes", description = "time limit for starting seeds; then --least must have been caught")
+    @Option(
+            names = "--minutes",
+            description = "time limit for starting tests and seeds; then --least must have been caught")
     private @Nullable Double minutes;
 
     @Option(
@@ -69,6 +77,9 @@ public final class MutantsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (seeds != null && seeds < 1) {
+            throw new IllegalArgumentException("--seeds " + seeds + ": must be 1 or more");
+        }
         MutantSources sources = new MutantSources(root);
         List<Mutant> mutants = names.isEmpty()
                 ? sources.all()
@@ -78,14 +89,28 @@ public final class MutantsCommand implements Callable<Integer> {
             for (Mutant mutant : mutants) {
                 Map<String, byte[]> changed = compiler.compile(mutant.name(), sources.changedFiles(mutant));
                 if (classes == null) {
-                    LongStream candidates = first == null ? mutant.seeds() : mutant.seedsFrom(first);
-                    trials.add(new MutantTrial(mutant, changed, candidates.iterator()));
+                    trials.add(trial(mutant, changed, sources, compiler));
                 } else {
                     write(classes, changed);
                 }
             }
         }
         return classes == null ? run(trials) : 0;
+    }
+
+    private MutantTrial trial(
+            Mutant mutant, Map<String, byte[]> changed, MutantSources sources, MutantCompiler compiler) {
+        if (mutant.test().isEmpty() || simulate || seeds != null || first != null) {
+            LongStream candidates =
+                    mutant.seedsFrom(first == null ? 1 : first).limit(seeds == null ? SEEDS_DEFAULT : seeds);
+            return new SimulatedTrial(
+                    mutant,
+                    candidates.iterator(),
+                    seed -> SeedRunner.ofThread().run(changed, seed),
+                    SeedRunner::passesUnchanged);
+        }
+        TestSource test = sources.testOf(mutant);
+        return new ScriptedTrial(mutant, changed, test.className(), compiler.compile(test));
     }
 
     private static void write(Path folder, Map<String, byte[]> compiled) throws IOException {
@@ -98,21 +123,27 @@ public final class MutantsCommand implements Callable<Integer> {
 
     private int run(List<MutantTrial> trials) throws InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
-        out.printf(Locale.ROOT, ROW, "mutant", "rule", "should be caught by", "was caught by", "seeds", "on seed");
-        new MutantRounds(trials, threads, limit(new SystemClock())).run(seeds, trial -> print(out, trial));
-        List<MutantTrial> uncaught =
-                trials.stream().filter(trial -> !trial.isCaught()).toList();
-        uncaught.forEach(trial -> print(out, trial));
-        int caught = trials.size() - uncaught.size();
-        long escaped = uncaught.stream().filter(trial -> trial.seeds() >= seeds).count();
+        out.printf(Locale.ROOT, ROW, "mutant", "rule", "verdict", "check");
+        new MutantRounds(trials, threads, limit(new SystemClock())).run(trial -> print(out, trial));
+        List<MutantTrial> undecided = withVerdict(trials, Verdict.UNDECIDED);
+        undecided.forEach(trial -> print(out, trial));
+        int caught = withVerdict(trials, Verdict.CAUGHT).size();
+        int escaped = withVerdict(trials, Verdict.ESCAPED).size();
         out.printf(
                 Locale.ROOT,
                 "mutants: %d, caught: %d, escaped: %d, undecided: %d%n",
                 trials.size(),
                 caught,
                 escaped,
-                uncaught.size() - escaped);
-        return escaped == 0 && (minutes == null || caught >= Math.min(least, trials.size())) ? 0 : 1;
+                undecided.size());
+        int required = minutes == null ? trials.size() : Math.min(least, trials.size());
+        return escaped == 0 && caught >= required ? 0 : 1;
+    }
+
+    private static List<MutantTrial> withVerdict(List<MutantTrial> trials, Verdict verdict) {
+        return trials.stream()
+                .filter(trial -> trial.result().verdict() == verdict)
+                .toList();
     }
 
     private LongSupplier limit(Clock clock) {
@@ -120,17 +151,14 @@ public final class MutantsCommand implements Callable<Integer> {
         return () -> minutes == null ? Long.MAX_VALUE : end - clock.nanos();
     }
 
-    private void print(PrintWriter out, MutantTrial trial) {
-        String verdict = trial.seeds() >= seeds ? "ESCAPED" : "(not in this time)";
+    private static void print(PrintWriter out, MutantTrial trial) {
         out.printf(
                 Locale.ROOT,
                 ROW,
                 trial.mutant().name(),
                 trial.mutant().rule(),
-                trial.mutant().predicate(),
-                trial.isCaught() ? trial.predicate() : verdict,
-                trial.seeds(),
-                trial.isCaught() ? Long.toString(trial.lastSeed()) : "-");
+                trial.result().verdict(),
+                trial.result().detail());
         out.flush();
     }
 }

@@ -6,6 +6,7 @@ import java.lang.instrument.UnmodifiableClassException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 import net.bytebuddy.agent.ByteBuddyAgent;
 
@@ -17,6 +18,8 @@ import net.bytebuddy.agent.ByteBuddyAgent;
  */
 final class SeedRunner {
     private static final Instrumentation JVM = ByteBuddyAgent.install();
+    private static final ThreadLocal<SeedRunner> OF_THREAD = ThreadLocal.withInitial(SeedRunner::new);
+    private static final Map<Long, Boolean> PASSES_UNCHANGED = new ConcurrentHashMap<>();
 
     private MutantLoader shared = new MutantLoader(Map.of());
     private MutantLoader active = shared;
@@ -24,11 +27,25 @@ final class SeedRunner {
     /** Restores the classes of {@code shared} that are redefined now. */
     private List<ClassDefinition> originals = List.of();
 
+    static SeedRunner ofThread() {
+        return OF_THREAD.get();
+    }
+
+    /** Whether a seed passes without a mutant. A seed that fails there too proves nothing about one. */
+    static boolean passesUnchanged(long seed) {
+        Boolean passes = PASSES_UNCHANGED.get(seed);
+        if (passes == null) { // not computeIfAbsent, which would block other threads for the whole run
+            passes = ofThread().run(Map.of(), seed).isEmpty();
+            PASSES_UNCHANGED.put(seed, passes);
+        }
+        return passes;
+    }
+
     /**
      * Runs one seed.
      *
      * @param changed a mutant's class files by binary name; empty for the unchanged product
-     * @return the violated invariant and its message, or an empty list
+     * @return see {@link MutatedSeed}
      */
     @SuppressWarnings("unchecked") // only JDK types can cross between the class loaders
     List<String> run(Map<String, byte[]> changed, long seed) {

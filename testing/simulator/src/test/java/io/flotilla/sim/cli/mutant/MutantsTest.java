@@ -80,24 +80,26 @@ class MutantsTest {
     }
 
     @Test
-    void knownSeedIsTriedFirstAndOnlyOnce() {
-        assertThat(withHeaders("seed: 3").seeds().limit(4)).containsExactly(3L, 1L, 2L, 4L);
-        assertThat(withHeaders("seed: 3").seedsFrom(2).limit(2)).containsExactly(2L, 3L);
-        assertThat(withHeaders("workload: kv", "seed: 2000002").seeds().limit(3))
-                .containsExactly(2_000_002L, 2_000_001L, 2_000_003L);
+    void everyNamedTestExists() {
+        assertThat(SOURCES.all())
+                .filteredOn(mutant -> !mutant.test().isEmpty())
+                .isNotEmpty()
+                .allSatisfy(mutant -> assertThat(SOURCES.testOf(mutant).file()).exists());
     }
 
     @Test
     void workloadLimitsTheSeeds() {
-        assertThat(withHeaders("workload: stale-coordinator").seeds().limit(5))
+        assertThat(withHeaders("workload: stale-coordinator").seedsFrom(1).limit(5))
                 .allMatch(seed -> Workload.of(seed).stale());
-        assertThat(withHeaders("workload: groups").seeds().limit(20))
+        assertThat(withHeaders("workload: groups").seedsFrom(1).limit(20))
                 .allMatch(seed -> Workload.of(seed).grouped());
     }
 
     @Test
     void faultLimitsTheSeedsOfTheWorkload() {
-        assertThat(withHeaders("workload: groups", "fault: slow-disks").seeds().limit(5))
+        assertThat(withHeaders("workload: groups", "fault: slow-disks")
+                        .seedsFrom(1)
+                        .limit(5))
                 .allMatch(seed ->
                         Workload.of(seed).grouped() && PlannedFaults.of(seed).contains("slow-disks"));
     }
@@ -111,7 +113,8 @@ class MutantsTest {
     @Test
     void invalidHeadersAreRejected() {
         assertThatThrownBy(() -> withHeaders("workload: queue")).hasMessageContainingAll("'queue'", "queues");
-        assertThatThrownBy(() -> withHeaders("seed: -1")).hasMessageContainingAll("'-1'", "a number");
+        assertThatThrownBy(() -> withHeaders("seed: 1")).hasMessageContainingAll("'seed'", "workload");
+        assertThatThrownBy(() -> withHeaders("test: LogTest")).hasMessageContainingAll("'LogTest'", "Class#method");
     }
 
     private static Mutant withHeaders(String... headers) {

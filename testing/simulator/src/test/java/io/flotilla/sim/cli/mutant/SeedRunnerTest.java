@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** A runner applies exactly one mutant at a time, and reuses its classes where it can. */
@@ -63,9 +62,7 @@ class SeedRunnerTest {
                 "broker/src/main/java/" + CLASS.replace('.', '/') + ".java", List.of(DIGITS), List.of(replacement));
         try (MutantCompiler compiler = new MutantCompiler()) {
             return compiler.compile(
-                    "test",
-                    SOURCES.changedFiles(
-                            new Mutant("test", "b", "r", "p", "", "", OptionalLong.empty(), List.of(edit))));
+                    "test", SOURCES.changedFiles(new Mutant("test", "b", "r", "p", "", "", "", List.of(edit))));
         }
     }
 
