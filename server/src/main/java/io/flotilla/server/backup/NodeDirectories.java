@@ -1,5 +1,6 @@
 package io.flotilla.server.backup;
 
+import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +18,8 @@ public final class NodeDirectories {
     static final String RESTORE_MARKER = "restore-in-progress";
 
     /** The file of {@code storage format} is configuration, like server.properties. */
-    private static final Set<String> NOT_DATA = Set.of(LOCK, RESTORE_MARKER, "lost+found", "bootstrap.properties");
+    private static final Set<String> NOT_DATA =
+            Set.of(LOCK, RESTORE_MARKER, "lost+found", "bootstrap.properties", "metadata-ballast");
 
     /** Empty on a controller-only node. */
     final List<Path> logs;
@@ -47,6 +49,7 @@ public final class NodeDirectories {
     List<Path> contents(Path directory) throws IOException {
         return FileTrees.list(directory).stream()
                 .filter(child -> !NOT_DATA.contains(String.valueOf(child.getFileName())))
+                .filter(child -> !LogFileNames.isDaemonOutput(String.valueOf(child.getFileName())))
                 .filter(child -> all().stream().noneMatch(other -> other.startsWith(child)))
                 .toList();
     }

@@ -6,6 +6,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.Durability;
 import io.flotilla.server.input.ErrorMessages;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -293,9 +294,18 @@ public record NodeConfig(
         return logDirs;
     }
 
+    /** By default the metadata stays where it is, so that log.dirs can be extended and reordered. */
     private static Path metadataDir(ServerProperties properties, List<Path> logDirs) {
         String given = properties.text(ServerKey.METADATA_LOG_DIR);
-        return given.isBlank() ? logDirs.get(0).resolve(METADATA_FOLDER) : Path.of(given);
+        if (!given.isBlank()) {
+            return Path.of(given);
+        }
+        return logDirs.stream()
+                .filter(directory ->
+                        Files.exists(directory.resolve(METADATA_FOLDER).resolve("meta.properties")))
+                .findFirst()
+                .orElse(logDirs.get(0))
+                .resolve(METADATA_FOLDER);
     }
 
     private static void timing(ServerProperties properties, List<String> problems) {

@@ -110,7 +110,7 @@ record DirectoryMetadata(
                 MetadataPositionFile.FILE,
                 OffsetCheckpoint.FILE,
                 RecoveryPointJournal.FILE));
-        foreign.removeIf(name -> name.endsWith(LogFileNames.TEMPORARY));
+        foreign.removeIf(name -> name.endsWith(LogFileNames.TEMPORARY) || LogFileNames.isDaemonOutput(name));
         if (!foreign.isEmpty()) {
             throw new InvalidLogDirectoryException("log directory " + disk.name() + " has no " + DirectoryIdentity.FILE
                     + " but holds " + foreign.subList(0, Math.min(3, foreign.size()))

@@ -45,4 +45,9 @@ public final class LogFileNames {
             return OptionalLong.empty();
         }
     }
+
+    /** Whether {@code flotilla server -daemon} writes its output to such a file, which may be in a log directory. */
+    public static boolean isDaemonOutput(String name) {
+        return name.matches("server-\\d+\\.(out|log(\\.\\d+)?)");
+    }
 }
