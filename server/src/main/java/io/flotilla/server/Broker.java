@@ -24,12 +24,14 @@ import io.flotilla.broker.registration.ControllerClient.Registration;
 import io.flotilla.broker.registration.LifecycleSettings;
 import io.flotilla.broker.replica.LogManager;
 import io.flotilla.broker.replica.ReplicaRegistry;
+import io.flotilla.broker.rpc.CatchUpInterceptor;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.server.config.NodeConfig;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.Optional;
@@ -193,7 +195,10 @@ public final class Broker {
     }
 
     public List<ServerServiceDefinition> internalServices() {
-        return services.internal;
+        var gate = new CatchUpInterceptor(base.security::isCaughtUp);
+        return services.internal.stream()
+                .map(service -> ServerInterceptors.intercept(service, gate))
+                .toList();
     }
 
     /** For callers that are not gRPC services. */
@@ -225,7 +230,9 @@ public final class Broker {
     /** Empty until the image has this incarnation's registration, because an earlier image may be stale. */
     private Optional<MetadataImage> currentImage() {
         return Optional.of(applied.image())
-                .filter(image -> image.brokers()
+                .filter(image -> base.image
+                        .get() // which is updated later
+                        .brokers()
                         .broker(base.config.nodeId())
                         .filter(own -> own.incarnation().equals(base.ports.incarnation()))
                         .isPresent());

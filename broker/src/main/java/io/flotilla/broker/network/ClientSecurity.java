@@ -5,6 +5,8 @@ import io.flotilla.broker.security.Authorizer;
 import io.flotilla.broker.security.ClientQuotas;
 import io.flotilla.broker.security.Identity;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.time.Clock;
@@ -16,15 +18,29 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies authentication and quotas to the connections of one listener, in every client protocol. Call it on the
  * connection's event loop.
+ *
+ * @param caughtUp whether this node's metadata has caught up since its start
  */
 public record ClientSecurity(
-        ClientListener listener, Authenticator authenticator, Authorizer authorizer, ClientQuotas quotas) {
+        ClientListener listener,
+        Authenticator authenticator,
+        Authorizer authorizer,
+        ClientQuotas quotas,
+        BooleanSupplier caughtUp) {
+    /** Older metadata would report existing topics, groups, configs and users as missing. */
+    public static final FlotillaError NOT_CAUGHT_UP = FlotillaError.notApplied(
+                    ErrorCode.LEADER_NOT_AVAILABLE,
+                    "this broker has not caught up with the cluster's metadata, which needs an active controller;"
+                            + " retry, or use another broker")
+            .withRetryAfterMs(100);
+
     private static final AttributeKey<Login> LOGIN = AttributeKey.valueOf(ClientSecurity.class, "login");
     private static final AttributeKey<AtomicReference<Optional<QuotaKey>>> COUNTED =
             AttributeKey.valueOf(ClientSecurity.class, "counted");
@@ -40,7 +56,8 @@ public record ClientSecurity(
                 new Authenticator(
                         settings, Optional::empty, Authorizer.DISABLED, Optional.empty(), Runnable::run, clock),
                 Authorizer.DISABLED,
-                new ClientQuotas(Optional::empty, clock));
+                new ClientQuotas(Optional::empty, clock),
+                () -> true);
     }
 
     public static String host(Channel channel) {
@@ -86,8 +103,14 @@ public record ClientSecurity(
                 || (!identity.isCompletedExceptionally() && identity.join().isValid());
     }
 
-    /** Counts the connection against the quota of its latest caller; throws a FlotillaException at the limit. */
+    /**
+     * Counts the connection against the quota of its latest caller. Throws a FlotillaException at the limit, and until
+     * the metadata has caught up.
+     */
     public void admit(Channel channel, CallContext caller) {
+        if (!caughtUp.getAsBoolean()) {
+            throw NOT_CAUGHT_UP.exception();
+        }
         Optional<ClientQuotas.Quota> quota = quotas.find(caller, QuotaKey.Type.MAX_CONNECTIONS);
         AtomicReference<Optional<QuotaKey>> counted = channel.attr(COUNTED).get();
         Optional<QuotaKey> key = quota.map(ClientQuotas.Quota::key);

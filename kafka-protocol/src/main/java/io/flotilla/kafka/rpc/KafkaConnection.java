@@ -65,6 +65,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
     /** The most pipelined produce requests. librdkafka sends one per partition, with no practical default limit. */
     private static final int IN_FLIGHT_MAX = 1_024;
 
+    /** A new connection waits for up to 5 s while the broker catches up with the metadata. */
+    private static final int CATCH_UP_POLLS_MAX = 50;
+
+    private static final long CATCH_UP_POLL_MS = 100;
+
     private static final int CLIENT_ID_CHARS_MAX = 100;
 
     private static final Set<SupportedApi> PUBLIC_APIS =
@@ -94,7 +99,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
     /** The last request is still being converted. */
     private boolean submitting;
 
-    /** Set while the client is throttled by a byte quota; no request is read until a timer clears it. */
+    /** Set while the client is throttled, or the broker catches up; no request is read until a timer clears it. */
     private boolean muted;
 
     private boolean lastWasProduce;
@@ -141,6 +146,26 @@ final class KafkaConnection extends ChannelDuplexHandler {
             }
             advance();
         });
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        awaitCatchUp(CATCH_UP_POLLS_MAX);
+    }
+
+    /** The protocol has no error for a broker that is starting, and even ApiVersions depends on the metadata. */
+    private void awaitCatchUp(int pollsLeft) {
+        muted = !broker.security().caughtUp().getAsBoolean();
+        if (muted && pollsLeft == 0) {
+            warnClosing(ClientSecurity.NOT_CAUGHT_UP.message());
+            close();
+        } else if (muted) {
+            Runnable poll = () -> {
+                awaitCatchUp(pollsLeft - 1);
+                advance();
+            };
+            unmuteTimer = channel.eventLoop().schedule(poll, CATCH_UP_POLL_MS, TimeUnit.MILLISECONDS);
+        }
     }
 
     @Override

@@ -181,7 +181,11 @@ class SaslSessionTest {
         tls.setUseClientMode(false);
         channel.pipeline().addLast(new SslHandler(tls));
         var security = new ClientSecurity(
-                ClientListener.DEFAULT, authenticator, Authorizer.DISABLED, new ClientQuotas(Optional::empty, clock));
+                ClientListener.DEFAULT,
+                authenticator,
+                Authorizer.DISABLED,
+                new ClientQuotas(Optional::empty, clock),
+                () -> true);
         return new SaslSession(security, channel, clock, reauthMs);
     }
 

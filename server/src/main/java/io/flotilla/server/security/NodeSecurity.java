@@ -89,7 +89,8 @@ public final class NodeSecurity implements MetricGroup {
                     listener,
                     new Authenticator(settings, this::metadata, authorizer, tokens, workers, clock),
                     authorizer,
-                    quotas);
+                    quotas,
+                    this::isCaughtUp);
         };
         for (var client : config.clients().entrySet()) {
             clients.put(client.getKey(), security.apply(client.getKey(), client.getValue()));
@@ -132,6 +133,11 @@ public final class NodeSecurity implements MetricGroup {
 
     private Optional<MetadataImage> metadata() {
         return source.get();
+    }
+
+    /** Whether the metadata is at least as new as this process. */
+    public boolean isCaughtUp() {
+        return metadata().isPresent();
     }
 
     public Authorizer authorizer() {
