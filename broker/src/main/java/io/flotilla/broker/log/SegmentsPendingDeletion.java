@@ -67,6 +67,11 @@ public final class SegmentsPendingDeletion {
 
     /** Does {@link #markDeleted}, then deletes the files whose {@code file.delete.delay.ms} has passed. Blocks. */
     public void delete(long nowNanos) {
+        delete(nowNanos, false);
+    }
+
+    /** @param urgent ignores the delay, because the disk is nearly full */
+    public void delete(long nowNanos, boolean urgent) {
         if (isIdle()) {
             return;
         }
@@ -74,7 +79,7 @@ public final class SegmentsPendingDeletion {
             checkpointAndRename(nowNanos);
             boolean more = true;
             while (more) {
-                more = deleteOne(nowNanos);
+                more = deleteOne(nowNanos, urgent);
             }
         });
     }
@@ -106,9 +111,9 @@ public final class SegmentsPendingDeletion {
     }
 
     /** Deletes one file per call, to hold the lock only briefly. */
-    private synchronized boolean deleteOne(long nowNanos) {
+    private synchronized boolean deleteOne(long nowNanos, boolean urgent) {
         var next = toDelete.peek();
-        if (closed || next == null || nowNanos - next.dueNanos() < 0) {
+        if (closed || next == null || (!urgent && nowNanos - next.dueNanos() < 0)) {
             return false;
         }
         ignoreMissing(next.segment()::deleteMarked);

@@ -47,7 +47,8 @@ final class FlushScheduler {
     void maybeFlush() {
         PartitionLog log = context.log();
         boolean awaited = context.durability() == Durability.SYNCED;
-        if (!busy && !backingOff && (awaited || flushRequested) && log.needsSync()) {
+        boolean blocksDeletion = log.logStart() > log.durableEnd(); // only flushed segments are deleted
+        if (!busy && !backingOff && (awaited || flushRequested || blocksDeletion) && log.needsSync()) {
             FlushTask flushTask = awaited ? log.beginCommit() : log.beginSync();
             busy = true;
             flushRequested = false;

@@ -7,6 +7,7 @@ import io.flotilla.broker.isr.LeaderState;
 import io.flotilla.broker.log.FlushTask;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.PausedLog;
+import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.log.producer.ActiveProducer;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogCorruption;
@@ -145,6 +146,13 @@ public final class Partition implements FollowerPartition {
     /** The current log, which a move to another directory replaces. Only the loop may modify it. */
     public PartitionLog log() {
         return context.log();
+    }
+
+    /** The error for a write of this kind, if the log directory has too little space for it. Any thread. */
+    public Optional<FlotillaError> checkSpace(SpaceUse use) {
+        return context.space().hasRoomFor(use, 0)
+                ? Optional.empty()
+                : Optional.of(context.errors().noSpace(context.space().lowSpaceMessage()));
     }
 
     /** The leader's state, for the simulator's checks; empty in other roles. Loop thread only. */

@@ -5,6 +5,7 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,6 +25,9 @@ final class FreeSpace {
     private static final long WORTHWHILE_BYTES = MIB;
 
     private static final int WORTHWHILE_DIVISOR = 8;
+
+    /** Ratis preallocates 4 MiB for each new segment, and every election starts one. */
+    private static final int BALLAST_MIB = 6;
 
     private final Path directory;
     private final long bytesMin;
@@ -48,7 +52,9 @@ final class FreeSpace {
             if (store == null) {
                 store = Files.getFileStore(directory);
             }
-            update(store.getUsableSpace());
+            long usableBytes = store.getUsableSpace();
+            update(usableBytes);
+            adjustBallast(usableBytes);
             if (checkFailed) {
                 checkFailed = false;
                 LOG.info("Free space check of {} succeeded again", directory);
@@ -57,6 +63,23 @@ final class FreeSpace {
             if (!checkFailed) {
                 checkFailed = true;
                 LOG.warn("Free space check of {} failed; using the last known value", directory, e);
+            }
+        }
+    }
+
+    /** Holds space back while there is enough, so that the node can still start and delete topics on a full disk. */
+    private void adjustBallast(long usableBytes) throws IOException {
+        Path ballast = directory.resolve("metadata-ballast");
+        long bytes = BALLAST_MIB * MIB;
+        if (bytesMin == 0 || usableBytes < bytes) {
+            Files.deleteIfExists(ballast);
+        } else if (usableBytes - 2 * bytes >= bytesMin && ballast.toFile().length() < bytes) {
+            byte[] block = new byte[1 << 17];
+            new Random(0).nextBytes(block); // so that the file system cannot compress it
+            try (var out = Files.newOutputStream(ballast)) {
+                for (long left = bytes; left > 0; left -= block.length) {
+                    out.write(block);
+                }
             }
         }
     }

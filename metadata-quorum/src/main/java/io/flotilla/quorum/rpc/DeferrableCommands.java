@@ -1,11 +1,26 @@
 package io.flotilla.quorum.rpc;
 
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.Command;
-import io.flotilla.proto.v1.ConfigChange;
+import java.util.Set;
 
 /** Classifies commands by whether they can be rejected while the metadata disk is low on space. */
 final class DeferrableCommands {
+    /** The configs with which an operator frees space, or moves replicas to a broker that has some. */
+    private static final Set<String> REMEDIES = Set.of(
+            TopicConfigKey.RETENTION_MS.key(),
+            TopicConfigKey.RETENTION_BYTES.key(),
+            TopicConfigKey.CLEANUP_POLICY.key(),
+            TopicConfigKey.SEGMENT_MS.key(),
+            TopicConfigKey.SEGMENT_BYTES.key(),
+            TopicConfigKey.FILE_DELETE_DELAY_MS.key(),
+            BrokerConfigKey.CORDONED_LOG_DIRS.key(),
+            BrokerConfigKey.FOLLOWER_REPLICATION_THROTTLED_RATE.key(),
+            BrokerConfigKey.REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND.key());
+
     private DeferrableCommands() {}
 
     /**
@@ -15,7 +30,10 @@ final class DeferrableCommands {
     static boolean canWait(Command command) {
         return switch (command.getCommandCase()) {
             case ADMINISTER -> canWait(command.getAdminister());
-            case CREATE_TOPICS, ALTER_TOPIC_CONFIGS, MOVE_REPLICAS -> true;
+            case CREATE_TOPICS ->
+                !command.getCreateTopics().getTopicsList().stream()
+                        .allMatch(topic -> InternalTopics.contains(topic.getName()));
+            case ALTER_TOPIC_CONFIGS, MOVE_REPLICAS -> true;
             case BOOTSTRAP,
                     REGISTER_BROKER,
                     FENCE_BROKERS,
@@ -34,20 +52,15 @@ final class DeferrableCommands {
         };
     }
 
-    /**
-     * A new reassignment or config can wait. Cancelling a reassignment or deleting a config, such as a throttle,
-     * cannot: operators need those when disks fill up.
-     */
+    /** Operators need reassignments, the {@link #REMEDIES} and the deletion of configs when disks fill up. */
     private static boolean canWait(AdministrativeOperation operation) {
         return switch (operation.getOperationCase()) {
             case CREATE_PARTITIONS, GROW_OFFSETS_TOPIC, REBALANCE -> true;
-            case ALTER_PARTITION_REASSIGNMENTS ->
-                operation.getAlterPartitionReassignments().getReassignmentsList().stream()
-                        .anyMatch(move -> move.getTargetCount() > 0);
+            case ALTER_PARTITION_REASSIGNMENTS -> false;
             case ALTER_CONFIGS ->
                 operation.getAlterConfigs().getAlterationsList().stream()
                         .flatMap(alteration -> alteration.getChangesList().stream())
-                        .anyMatch(ConfigChange::hasValue);
+                        .anyMatch(change -> change.hasValue() && !REMEDIES.contains(change.getKey()));
             // Even additions may revoke access, as a DENY ACL or a new password does, so security changes cannot wait.
             case ALTER_SECURITY, ELECT_LEADERS, UPDATE_FEATURES, UNREGISTER_BROKER, OPERATION_NOT_SET -> false;
         };

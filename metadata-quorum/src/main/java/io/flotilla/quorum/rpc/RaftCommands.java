@@ -65,7 +65,7 @@ public final class RaftCommands implements Commands {
         return FlotillaError.notApplied(
                         ErrorCode.KAFKA_STORAGE_ERROR,
                         "the active controller rejects this request while it is low on disk space. " + shortage
-                                + " Free space there, or delete topics, then retry")
+                                + " Free space there, shorten retention or delete topics, then retry")
                 .withRetryAfterMs(SPACE_RETRY_AFTER_MS);
     }
 

@@ -79,6 +79,7 @@ class FreeSpaceTest {
             space.refresh();
             assertThat(logged.list).extracting(ILoggingEvent::getLevel).containsExactly(Level.WARN, Level.INFO);
 
+            Files.delete(gone.resolve("metadata-ballast"));
             Files.delete(gone);
             space.refresh();
             space.refresh();

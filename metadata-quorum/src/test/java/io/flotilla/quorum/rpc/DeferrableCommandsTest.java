@@ -15,14 +15,16 @@ import org.junit.jupiter.api.Test;
 /** Which commands are deferred while the metadata disk is low on space. */
 class DeferrableCommandsTest {
     private static final ConfigChange SET =
-            ConfigChange.newBuilder().setKey("retention.ms").setValue("1").build();
+            ConfigChange.newBuilder().setKey("max.message.bytes").setValue("1").build();
     private static final ConfigChange DELETED =
             ConfigChange.newBuilder().setKey("retention.bytes").build();
 
     @Test
-    void reassignmentCanWaitButItsCancellationCannot() {
-        assertThat(DeferrableCommands.canWait(moves(List.of(4)))).isTrue();
-        assertThat(DeferrableCommands.canWait(moves(List.of(), List.of(4)))).isTrue();
+    void remediesForAFullDiskCannotWait() {
+        assertThat(DeferrableCommands.canWait(
+                        configs(SET.toBuilder().setKey("retention.ms").build())))
+                .isFalse();
+        assertThat(DeferrableCommands.canWait(moves(List.of(4)))).isFalse();
         assertThat(DeferrableCommands.canWait(moves(List.of(), List.of()))).isFalse();
     }
 

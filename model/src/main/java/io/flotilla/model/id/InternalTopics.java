@@ -34,6 +34,11 @@ public final class InternalTopics {
 
     private InternalTopics() {}
 
+    /** Whether the name is that of an internal topic at the latest feature level. */
+    public static boolean contains(String name) {
+        return name.equals(CONSUMER_OFFSETS) || name.equals(TRANSACTION_STATE) || name.equals(KV);
+    }
+
     /** The configs that an internal topic must be created with and must keep. */
     public static Map<String, String> fixedConfigs(String name) {
         return switch (name) {

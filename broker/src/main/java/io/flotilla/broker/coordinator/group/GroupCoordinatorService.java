@@ -22,6 +22,7 @@ import io.flotilla.broker.group.request.NamedPartitions;
 import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.broker.group.request.TransactionRef;
+import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.broker.partition.request.ResultCallback;
@@ -119,7 +120,17 @@ public final class GroupCoordinatorService implements MetadataListener {
 
     /** Commits offsets, with one result for each. */
     public void commit(OffsetCommit commit, ResultCallback<List<OffsetResult>> callback) {
-        submit(commit.group(), (core, now) -> core.commit(commit, now), callback);
+        submitCommit(commit.group(), (core, now) -> core.commit(commit, now), callback);
+    }
+
+    private <R> void submitCommit(
+            String group, BiFunction<GroupCore, EventTime, Decision<R>> operation, ResultCallback<R> callback) {
+        runtime.withShard(
+                group,
+                shard -> shard.checkSpace(SpaceUse.OFFSET_COMMIT)
+                        .ifPresentOrElse(
+                                callback::onFailure, () -> shard.submit(groups -> groups.run(operation), callback)),
+                callback::onFailure);
     }
 
     /** Adds the group to a transaction, and commits offsets that take effect when the transaction does. */
@@ -127,7 +138,7 @@ public final class GroupCoordinatorService implements MetadataListener {
         ProducerIdAndEpoch producer = enlistment.producer();
         var number = new CompletableFuture<Long>();
         var written = new CompletableFuture<Runnable>();
-        var unused = number.thenAccept(known -> submit(
+        var unused = number.thenAccept(known -> submitCommit(
                 commit.group(),
                 (core, now) -> core.commit(commit, new TransactionRef(producer.id(), producer.epoch(), known), now),
                 ResultCallback.of(

@@ -8,6 +8,7 @@ import io.flotilla.broker.kv.KeyRange;
 import io.flotilla.broker.kv.Keys;
 import io.flotilla.broker.kv.KvCaller;
 import io.flotilla.broker.kv.KvSettings;
+import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.metadata.MetadataChange;
 import io.flotilla.broker.metadata.MetadataListener;
 import io.flotilla.broker.partition.request.ResultCallback;
@@ -24,7 +25,9 @@ import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvResponse;
 import io.flotilla.proto.internal.v1.LockPlace;
 import io.flotilla.proto.v1.DescribeStoreResponse;
+import io.flotilla.proto.v1.KeyOperation;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -105,7 +108,10 @@ public final class KvCoordinatorService implements MetadataListener {
             if (request.hasKeepAlive()) { // even if writes fill the queue, or they would expire every lease
                 shard.submitUnchecked(state -> run(shard, state, request), shard.afterConfirmation(this));
             } else if (!response.isDone()) {
-                shard.submit(state -> run(shard, state, request), this);
+                spaceUse(request)
+                        .flatMap(shard::checkSpace)
+                        .ifPresentOrElse(
+                                this::onFailure, () -> shard.submit(state -> run(shard, state, request), this));
             }
         }
 
@@ -157,6 +163,15 @@ public final class KvCoordinatorService implements MetadataListener {
         public void onFailure(FlotillaError error) {
             response.completeExceptionally(error.exception());
         }
+    }
+
+    /** Empty for a read, and for the end of a lease or lock, which is written only once. */
+    private static Optional<SpaceUse> spaceUse(KvRequest request) {
+        if (request.getTxn().getOperationsList().stream().anyMatch(KeyOperation::hasPut)) {
+            return Optional.of(SpaceUse.KV_PUT);
+        }
+        boolean locks = request.hasLock() && !request.getLock().getCheckOnly();
+        return request.hasTxn() || request.hasGrant() || locks ? Optional.of(SpaceUse.KV_CHANGE) : Optional.empty();
     }
 
     /** What a poll without events or a queued lock request waits for; null for any other response. */

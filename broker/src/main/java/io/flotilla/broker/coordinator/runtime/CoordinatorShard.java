@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.runtime;
 
+import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.partition.loop.Loop;
 import io.flotilla.broker.partition.loop.LoopMember;
 import io.flotilla.broker.partition.request.ResultCallback;
@@ -9,6 +10,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.time.Clock;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +49,9 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
 
     /** Set if this leader was isolated (R13) when the current attempt to load began. */
     private @Nullable FlotillaError isolation;
+
+    /** Set while a reload waits for disk space, without which the next append would fail too. */
+    private @Nullable FlotillaError noSpace;
 
     private long reloadAtNanos = NEVER;
     private long backoffNanos = BACKOFF_NANOS_MIN;
@@ -113,6 +118,14 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         ifLoaded(state -> enqueue(operation.apply(state), callback), callback::onFailure);
     }
 
+    /**
+     * The error for an operation of this kind, if the disk has too little space for it. Rejecting it before it runs
+     * keeps the state machine loaded.
+     */
+    public Optional<FlotillaError> checkSpace(SpaceUse use) {
+        return log.checkSpace(use).map(errors::noSpace);
+    }
+
     /** Runs an action on the state machine, or passes a retriable error to {@code otherwise}. */
     public void ifLoaded(Consumer<S> action, Consumer<FlotillaError> otherwise) {
         if (stateMachine == null) {
@@ -172,6 +185,9 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
 
     /** An isolated leader cannot finish loading, and clients retry COORDINATOR_LOAD_IN_PROGRESS on the same broker. */
     private FlotillaError notLoaded() {
+        if (noSpace != null) {
+            return noSpace;
+        }
         return isolation == null ? errors.loading() : isolation;
     }
 
@@ -238,11 +254,12 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     /** The state machine has applied records that the log may not have, so it cannot be used any longer. */
     private void onAppendFailed(FlotillaError cause) {
         long nowNanos = clock.nanos();
-        // A successful load does not reset the backoff, because appends may keep failing, as on a full disk.
+        // A successful load does not reset the backoff, because appends may keep failing, as below min ISR.
         if (nowNanos - lastFailedAppendNanos > BACKOFF_RESET_NANOS) {
             backoffNanos = BACKOFF_NANOS_MIN;
         }
         lastFailedAppendNanos = nowNanos;
+        noSpace = checkSpace(SpaceUse.INTERNAL_LEADER).orElse(null);
         loadStartNanos = nowNanos;
         LOG.warn("Reloading {} from {} after a failed append: {}", id.keys(), id, cause);
         unloadAndRetry();
@@ -298,7 +315,10 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         if (stopped) {
             return false;
         }
-        if (reloadAtNanos != NEVER && nowNanos - reloadAtNanos >= 0) {
+        if (noSpace != null) {
+            noSpace = checkSpace(SpaceUse.INTERNAL_LEADER).orElse(null);
+        }
+        if (noSpace == null && reloadAtNanos != NEVER && nowNanos - reloadAtNanos >= 0) {
             load();
         }
         S state = stateMachine;

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.runtime;
 
+import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
@@ -108,6 +109,11 @@ public final class PartitionShardLog implements ShardLog {
     @Override
     public void ifIsolated(Consumer<FlotillaError> action) {
         partition.get().ifPresent(found -> found.ifIsolated(action));
+    }
+
+    @Override
+    public Optional<FlotillaError> checkSpace(SpaceUse use) {
+        return partition.get().flatMap(found -> found.checkSpace(use));
     }
 
     @Override

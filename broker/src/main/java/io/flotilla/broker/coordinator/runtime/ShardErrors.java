@@ -21,6 +21,10 @@ final class ShardErrors {
                 .withRetryAfterMs(RETRY_AFTER_MS);
     }
 
+    FlotillaError noSpace(FlotillaError cause) {
+        return withCode(ErrorCode.COORDINATOR_NOT_AVAILABLE, cause).withRetryAfterMs(cause.retryAfterMs());
+    }
+
     FlotillaError overloaded() {
         return FlotillaError.notApplied(ErrorCode.OVERLOADED, "too many pending writes to " + id + "; retry later")
                 .withRetryAfterMs(RETRY_AFTER_MS);

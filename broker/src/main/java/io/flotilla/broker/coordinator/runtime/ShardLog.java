@@ -1,11 +1,13 @@
 package io.flotilla.broker.coordinator.runtime;
 
+import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.LogBounds;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -43,6 +45,9 @@ public interface ShardLog {
      * @param offset at least the log start offset
      */
     void read(long offset, ResultCallback<CommittedBatches> callback);
+
+    /** The error for a write of this kind, if the log directory has too little space for it. */
+    Optional<FlotillaError> checkSpace(SpaceUse use);
 
     /** Advances the log start offset to a committed offset. A failure is not reported. */
     void deleteBefore(long offset);

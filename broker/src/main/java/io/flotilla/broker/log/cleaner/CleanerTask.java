@@ -6,6 +6,8 @@ import io.flotilla.broker.log.CompactionState;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.ProducerStateLoader;
 import io.flotilla.broker.log.directory.DirectorySpace;
+import io.flotilla.broker.log.directory.SpaceUse;
+import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.segment.AbortedTransactions;
 import io.flotilla.broker.log.segment.BatchCursor;
 import io.flotilla.broker.log.segment.CorruptLogException;
@@ -300,7 +302,9 @@ final class CleanerTask {
     }
 
     private boolean hasRoomFor(LogSegment next) {
-        return space.hasRoomFor(next.sizeBytes());
+        return LogFolder.isInternal(log.folder())
+                ? space.hasRoomFor(SpaceUse.INTERNAL_LEADER, next.sizeBytes())
+                : space.hasRoomFor(next.sizeBytes());
     }
 
     private boolean fits(CleanedSegment file, LogSegment next) {

@@ -8,8 +8,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the free space of a log directory. Leaders stop appending below {@code log.free.bytes.min}, followers below
- * half of it. The rest is reserved for truncations, recovery points, checkpoints and deletions. {@link #refresh} polls
- * the disk about once a second, off the loops; appends are subtracted in between. Thread-safe.
+ * half of it. The rest is reserved for each {@link SpaceUse}, and for truncations, recovery points, checkpoints and
+ * deletions. {@link #refresh} polls the disk about once a second, off the loops; appends are subtracted in between.
+ * Thread-safe.
  */
 public final class DirectorySpace {
     private static final Logger LOG = LoggerFactory.getLogger(DirectorySpace.class);
@@ -111,6 +112,11 @@ public final class DirectorySpace {
     /** Whether a file of this size fits without using the reserve. */
     public boolean hasRoomFor(long bytes) {
         return !low && freeAsOfNow() - bytes >= freeBytesMin;
+    }
+
+    /** Whether this many bytes fit in the part of the reserve that is open to this use. */
+    public boolean hasRoomFor(SpaceUse use, long bytes) {
+        return freeAsOfNow() - bytes >= freeBytesMin / use.divisor;
     }
 
     /** Accounts for a deleted file that was counted as appended. */

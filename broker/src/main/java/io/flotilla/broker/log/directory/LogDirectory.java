@@ -418,7 +418,7 @@ public final class LogDirectory {
      */
     public void releaseUnusedResources(long nowNanos) {
         for (var log : open.values()) {
-            log.pendingDeletion().delete(nowNanos);
+            log.pendingDeletion().delete(nowNanos, !space.acceptsLeaderAppends());
             log.compaction().release(nowNanos);
             log.view().dropIdleIndexes(nowNanos);
             IndexRepair.repairKnown(log);

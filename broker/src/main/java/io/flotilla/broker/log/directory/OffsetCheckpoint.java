@@ -132,11 +132,20 @@ public final class OffsetCheckpoint {
                 }
                 boolean needsEntry = now > of(partition).recoveryPoint() || dirtySegment() != null;
                 if (needsEntry && !journal.add(contents.generation(), partition, now)) {
-                    return false;
+                    return checkpointForDeletion(now);
                 }
                 contents.raise(partition, now);
                 return true;
             }
+        }
+
+        /** Segments are deleted only once flushed, so on a full disk that flush is recorded with the ballast. */
+        private boolean checkpointForDeletion(long end) {
+            var old = of(partition);
+            var next = new LogOffsets(old.logStart(), Math.max(old.recoveryPoint(), end), old.highWatermark());
+            return old.logStart() > old.recoveryPoint()
+                    && DirectoryHealth.runIfSpace(
+                            () -> write(with(Map.of(partition, next)), journalStateWithout(Set.of(partition))));
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.flotilla.broker.log.file;
 
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import java.util.HexFormat;
@@ -8,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The folder of one log, created lazily with its first file. It is named {@code TOPIC-PARTITION.ID}, with the topic id
- * in 32 hexadecimal digits. The topic name is informational and truncated to 200 characters. Created by the partition
- * loop, fsynced by any thread.
+ * in 32 hexadecimal digits. The topic name is truncated to 200 characters. Created by the partition loop, fsynced by
+ * any thread.
  */
 public final class LogFolder {
     private static final int TOPIC_CHARACTERS_MAX = 200;
@@ -70,6 +71,11 @@ public final class LogFolder {
         var hex = HexFormat.of();
         return readable + "-" + partition.partition() + "." + hex.toHexDigits(id.getMostSignificantBits())
                 + hex.toHexDigits(id.getLeastSignificantBits());
+    }
+
+    /** Whether the folder holds a partition of an internal topic. */
+    public static boolean isInternal(String folder) {
+        return InternalTopics.contains(folder.substring(0, Math.max(0, folder.lastIndexOf('-'))));
     }
 
     /** Parses a folder name; null if it is not a log folder. */

@@ -26,7 +26,7 @@ public final class PartitionContext {
     private final PartitionId id;
     private volatile PartitionLog log;
     private Flusher flusher;
-    private DirectorySpace space;
+    private volatile DirectorySpace space;
     private final PartitionSettings settings;
     private final PartitionServices services;
     private final Loop loop;
@@ -90,6 +90,7 @@ public final class PartitionContext {
         return flusher;
     }
 
+    /** Any thread. */
     public DirectorySpace space() {
         return space;
     }

@@ -6,6 +6,8 @@ import io.flotilla.broker.isr.FollowerStep;
 import io.flotilla.broker.isr.LeaderResponse;
 import io.flotilla.broker.log.FollowerAppendResult;
 import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.directory.SpaceUse;
+import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.context.PartitionErrors;
@@ -136,6 +138,15 @@ public final class FollowerReplica implements ReplicaRole {
         }
     }
 
+    private boolean mayUseReserve(ByteBuffer batches) {
+        boolean onlyMarkers = true;
+        for (BatchView batch : BatchRegion.of(batches)) {
+            onlyMarkers &= batch.isControl();
+        }
+        return (onlyMarkers || LogFolder.isInternal(context.log().folder()))
+                && context.space().hasRoomFor(SpaceUse.INTERNAL_FOLLOWER, 0);
+    }
+
     /** The log is unchanged. The replica lags until a retry finds space. */
     private void waitForSpace(DiskException cause) {
         context.log().checkOnline();
@@ -171,7 +182,7 @@ public final class FollowerReplica implements ReplicaRole {
             refetchedOffset = firstOpen; // only now: on a full disk the truncation throws, and is retried
             context.logDeletion(context.log().logEnd(), end, "the leader may have removed their transaction's marker");
             truncated();
-        } else if (batches.hasRemaining() && !context.space().acceptsFollowerAppends()) {
+        } else if (batches.hasRemaining() && !context.space().acceptsFollowerAppends() && !mayUseReserve(batches)) {
             adoptLeaderOffsets(header); // adopting the leader's log start offset may free space
             throw new DiskException(DiskException.Kind.FULL, context.space().lowSpaceMessage());
         } else if (!batches.hasRemaining() || append(batches)) {

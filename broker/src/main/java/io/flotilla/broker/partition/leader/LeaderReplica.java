@@ -15,6 +15,8 @@ import io.flotilla.broker.log.LeaderEpochCache;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.RetentionPolicy;
 import io.flotilla.broker.log.TimestampBounds;
+import io.flotilla.broker.log.directory.SpaceUse;
+import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.producer.ProducerState;
 import io.flotilla.broker.log.producer.ProducerStateEntry;
 import io.flotilla.broker.log.producer.SequenceCheckResult;
@@ -305,7 +307,7 @@ public final class LeaderReplica implements ReplicaRole {
      * sequence error librdkafka bumps its epoch and resends every unacknowledged batch, even those already in the log.
      */
     private @Nullable FlotillaError checkCapacityAndSequence(SequenceCheckResult sequenceCheck, AppendRequest request) {
-        if (!context.space().acceptsLeaderAppends()) {
+        if (!context.space().acceptsLeaderAppends() && !mayUseReserve()) {
             return context.errors().noSpace(context.space().lowSpaceMessage());
         }
         if (request.acks() == Acks.ALL && state.committed().belowMinIsr()) {
@@ -327,6 +329,10 @@ public final class LeaderReplica implements ReplicaRole {
         return result instanceof SequenceCheckResult.Accept
                 ? null
                 : context.errors().sequence(result);
+    }
+
+    private boolean mayUseReserve() {
+        return LogFolder.isInternal(context.log().folder()) && context.space().hasRoomFor(SpaceUse.INTERNAL_LEADER, 0);
     }
 
     private AppendResult result(long baseOffset, long lastOffset, long appendTimeMs, boolean duplicate) {

@@ -281,6 +281,23 @@ class CoordinatorRuntimeTest {
     }
 
     @Test
+    void reloadWaitsUntilTheDiskHasSpace() {
+        log.rejectAppends(FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "0 bytes free"));
+        for (int i = 0; i < 10; i++) {
+            increment();
+            broker.advanceMs(5_000);
+        }
+
+        assertThat(instances).hasSize(1);
+        assertThat(increment().error().code()).isEqualTo(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+        assertThat(increment().error().message()).contains("0 bytes free");
+
+        log.acceptAppends();
+        broker.advanceMs(200);
+        assertThat(increment().result()).isEqualTo(1);
+    }
+
+    @Test
     void reloadsBackOffWhileAppendsKeepFailing() {
         log.rejectAppends(BELOW_MIN_ISR);
         for (int i = 0; i < 100; i++) {

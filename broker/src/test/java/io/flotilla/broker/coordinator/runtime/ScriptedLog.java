@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.runtime;
 
+import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.partition.request.AppendCallback;
 import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.broker.partition.request.LogBounds;
@@ -177,6 +178,11 @@ public final class ScriptedLog implements ShardLog {
     @Override
     public void findBounds(ResultCallback<LogBounds> callback) {
         boundsError.ifPresentOrElse(callback::onFailure, () -> callback.onResult(new LogBounds(0, end)));
+    }
+
+    @Override
+    public Optional<FlotillaError> checkSpace(SpaceUse use) {
+        return rejection.filter(error -> error.code() == ErrorCode.KAFKA_STORAGE_ERROR);
     }
 
     @Override

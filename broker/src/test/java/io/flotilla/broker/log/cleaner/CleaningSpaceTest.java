@@ -41,6 +41,7 @@ class CleaningSpaceTest {
     private final SimulatedDisk disk = new SimulatedDisk("/data");
     private final List<DiskException> failures = new ArrayList<>();
 
+    private String topic = "orders";
     private LogDirectory directory;
     private PartitionLog log;
     private LogCleaner cleaner;
@@ -63,7 +64,7 @@ class CleaningSpaceTest {
                 new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, 7)), config, freeBytesMin),
                 Runnable::run,
                 failures::add);
-        directory.create(Map.of(ID, "orders"));
+        directory.create(Map.of(ID, topic));
         log = directory.openLog(ID);
         cleaner = new LogCleaner(List.of(directory), 1 << 20, CleanerThrottler.UNLIMITED, new SystemClock());
         for (int i = 0; i < BATCHES; i++) {
@@ -99,6 +100,16 @@ class CleaningSpaceTest {
         assertThat(log.view().sizeBytes()).isLessThan(4L * SEGMENT_BYTES);
         assertThat(LogVerification.of(disk, log.folder()).findings()).isEmpty();
         assertThat(cleaner.cleanDirtyLogs()).isZero();
+    }
+
+    @Test
+    void internalTopicIsCompactedWithinTheReserve() {
+        topic = "__consumer_offsets";
+        logOn(100_000);
+        disk.limitFreeBytes(50_000);
+        directory.space().refresh();
+
+        assertCleansWhole();
     }
 
     @Test
