@@ -49,7 +49,16 @@ connection=(--bootstrap-server "$endpoints" ${command_config[@]+"${command_confi
 say ""
 "$flotilla" cluster describe "${connection[@]}" || exit 1
 say ""
-"$flotilla" metadata-quorum describe --status "${connection[@]}" || healthy=false
+"$flotilla" metadata-quorum describe --status "${connection[@]}" | tee "$work/quorum" || healthy=false
+# A voter that lost its directory is not among the nodes above.
+live=$(sed -n 's/^LiveVoters://p' "$work/quorum" | tr -c 0-9 ' ')
+voters=$(sed -n 's/^CurrentVoters://p' "$work/quorum" | tr -c 0-9 ' ')
+for id in $voters; do
+  if [ -z "${node_at[$id]:-}" ] && [[ ${live:-$voters} != *" $id "* ]]; then
+    say "voter $id does not respond, and has no directory here; if it is lost, see replace-node.sh --help"
+    healthy=false
+  fi
+done
 under=$("$flotilla" topics "${connection[@]}" --describe --under-replicated-partitions)
 if [ -n "$under" ]; then
   say ""

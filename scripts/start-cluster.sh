@@ -2,6 +2,7 @@
 # Starts a Flotilla cluster: three combined nodes (broker and controller) on this host by default, or on several hosts over
 # ssh. A new cluster is verified by producing a record to a temporary topic. Rerunning it starts the nodes that are down, each
 # from its own server.properties. With a higher count it also adds nodes; the others keep running.
+# For a node that lost its disk or its host, see replace-node.sh.
 # Reported times are measured from the start of this script.
 #
 # Usage: start-cluster.sh [--nodes N | --controllers N --brokers N] [--base-port PORT] [--timeout SECONDS] [--dry-run]
@@ -175,17 +176,6 @@ require_unused_ids() {
   done <"$work/registered"
 }
 
-java() {
-  local major=${java_at[$1]:--}
-  if ! $dry_run && [ "$major" != - ] && [ "$major" -ge 17 ]; then return 0; fi
-  if $install_java; then
-    on_host "$1" install_java
-  elif ! $dry_run; then
-    [ "$major" = - ] && major='no Java' || major="only Java $major"
-    die "found $major; install 17 or later (Debian: apt-get install default-jre-headless), or add --install-java"
-  fi
-}
-
 install_units() {
   local id
   for id in $(planned_on "$1"); do on_host "$1" install_unit "$id" "$launcher" || return; done
@@ -200,7 +190,7 @@ write() {
   local id
   if [ ${#forgotten[@]} -gt 0 ] && [ -z "${forgotten_at[$1]:-}" ]; then on_host "$1" forget "${!forgotten[@]}" || return; fi
   for id in $(down_on "$1"); do
-    if $secure && [ -z "${node_at[$id]:-}" ]; then send_keys "$1" "$id" || return; fi
+    if needs_keys "$id"; then send_keys "$1" "$id" || return; fi
     on_host "$1" write "$id" "$(planned_properties "$id" "$cluster_id"; if $secure; then security_properties "$id"; fi)" || return
   done
 }
@@ -269,7 +259,7 @@ if [ ${#down[@]} -gt 0 ]; then
     say "warning: without --secure, traffic is not encrypted and anyone who can reach the ports has full access" >&2
   fi
   if $remote; then
-    each_host java "${down_hosts[@]}" || die "nothing was started"
+    each_host ensure_java "${down_hosts[@]}" || die "nothing was started"
     if $dry_run; then package_sha256=SHA256; else make_package; fi
     each_host copy_package "${down_hosts[@]}" || die "nothing was started"
   fi

@@ -25,6 +25,7 @@
         <include>flotilla</include>
         <include>*-cluster.sh</include>
         <include>cluster-status.sh</include>
+        <include>replace-node.sh</include>
         <include>archive-classes.sh</include>
         <include>make-certificate.sh</include>
       </includes>

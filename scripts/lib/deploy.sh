@@ -1,4 +1,4 @@
-# The package that start-cluster.sh and upgrade-cluster.sh copy to hosts: jars and launcher in one tar file. Sourced after hosts.sh.
+# The package that the cluster scripts copy to hosts: jars and launcher in one tar file. Sourced after hosts.sh.
 # shellcheck shell=bash disable=SC2034,SC2154  # hosts.sh sets what this file reads; others read what it sets
 
 package_lib=$FLOTILLA_LIB package_scripts=$FLOTILLA_SCRIPTS
@@ -46,6 +46,18 @@ make_package() {
     rm -rf "$stage"
   fi
   package_sha256=$(sha256sum "$package_file" | cut -d ' ' -f 1)
+}
+
+# ensure_java HOST
+ensure_java() {
+  local major=${java_at[$1]:--}
+  if ! $dry_run && [ "$major" != - ] && [ "$major" -ge 17 ]; then return 0; fi
+  if $install_java; then
+    on_host "$1" install_java
+  elif ! $dry_run; then
+    [ "$major" = - ] && major='no Java' || major="only Java $major"
+    die "found $major; install 17 or later (Debian: apt-get install default-jre-headless), or add --install-java"
+  fi
 }
 
 # copy_package HOST: puts the package into the cluster's folder there, unless it has it.

@@ -71,6 +71,11 @@ close_hosts() {
 
 # address_of HOST: the address that its nodes advertise.
 address_of() { if $remote; then printf '%s' "${1#*@}"; else printf '127.0.0.1'; fi; }
+# host_with_address ADDRESS: its entry in --hosts; empty if there is none.
+host_with_address() {
+  local host
+  for host in "${hosts[@]}"; do if [ "$(address_of "$host")" = "$1" ]; then printf '%s' "$host"; fi; done
+}
 # at HOST: the prefix for messages about the host.
 at() { if $remote; then printf '%s: ' "$1"; fi; }
 
@@ -146,11 +151,13 @@ inspect() { on_host "$1" inspect; }
 # node_used, node_voters, node_home; by host: java_at, dir_at, packages_at; and secure_first_host, which is empty
 # unless a node uses TLS; and console, the HTTP address of a broker that serves the web console, if any. Also sets
 # bootstrap_servers, has_units, has_logins, and the keys of forgotten (node ids) and of forgotten_at (the hosts that record one).
+# By node id again, node_metadata and keyless; and stored_voters, the newest list that a broker has, as in controller.quorum.voters.
 inspect_hosts() {
   local host kind rest id
   declare -gA node_at=() node_state=() node_pid_at=() node_cluster=() node_roles_at=() node_client=() node_internal=() \
-    node_http_at=() node_used=() node_voters=() node_home=() java_at=() dir_at=() packages_at=() forgotten=() forgotten_at=()
-  reachable=() secure_first_host='' console='' bootstrap_servers='' has_units=false has_logins=false
+    node_http_at=() node_used=() node_voters=() node_home=() java_at=() dir_at=() packages_at=() forgotten=() forgotten_at=() \
+    node_metadata=() keyless=()
+  reachable=() secure_first_host='' console='' bootstrap_servers='' has_units=false has_logins=false stored_voters='' stored_at=0
   each_host inspect "${hosts[@]}" || true
   if $dry_run; then
     reachable=("${hosts[@]}")
@@ -178,7 +185,13 @@ inspect_hosts() {
 found_host() { read -r "java_at[$1]" "dir_at[$1]" <<<"$2"; }
 found_package() { packages_at[$1]+=" $2 "; }
 found_console() { console=${console:-$2}; }
-found_bootstrap() { bootstrap_servers=${bootstrap_servers:-$2}; }
+found_bootstrap() { bootstrap_servers+=,$2; }
+found_metadata() { node_metadata[${2% *}]=${2#* }; }
+found_keyless() { keyless[$2]=yes; }
+found_voters() {
+  if ! [[ $2 =~ ^[0-9]+\ ([0-9]+@[A-Za-z0-9._-]+:[0-9]+,?)+$ ]] || [ "${2% *}" -lt "$stored_at" ]; then return 0; fi
+  stored_at=${2% *} stored_voters=$(tr ',' '\n' <<<"${2#* }" | awk -F: '{ print $1 ":" $2 + 1 }' | paste -sd, -)
+}
 found_logins() { has_logins=true; }
 found_unit() { has_units=true; }
 found_forgotten() { forgotten[$2]=yes forgotten_at[$1]=yes; }

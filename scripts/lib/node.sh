@@ -23,6 +23,9 @@ node_command() {
 #   console HTTP                                         after a broker with the HTTP API
 #   bootstrap SERVERS                                    after a node; its controller.quorum.bootstrap.servers
 #   unit                                                 after a node that has a systemd unit
+#   metadata ID present|lost                             after a controller; lost if it has run, and could now create a quorum
+#   voters TIME ID@INTERNAL,...                          after a broker that has stored the voters
+#   keyless ID                                           after a node whose node.pem is missing
 #   forgotten ID
 host_inspect() {
   local id state pid used java package folder
@@ -51,10 +54,82 @@ host_inspect() {
     fi
     printf 'bootstrap %s\n' "$(node_property "$id" controller.quorum.bootstrap.servers | tr -d ' ')"
     if has_unit "$id"; then printf 'unit\n'; fi
+    inspect_files "$id"
   done
   for folder in "$FLOTILLA_CLUSTER"/forgotten-node-*; do
     if [[ $folder =~ -node-([0-9]+)$ ]]; then printf 'forgotten %s\n' "${BASH_REMATCH[1]}"; fi
   done
+}
+
+inspect_files() {
+  local home key value logs metadata
+  local -A given=()
+  home=$(node_dir "$1")
+  while IFS='=' read -r key value || [ -n "$key" ]; do given[${key:--}]=$value; done < <(read_properties "$home/server.properties")
+  logs=${given[log.dirs]:-.} logs=${logs%%,*} metadata=${given[metadata.log.dir]:-$logs/__metadata}
+  if [[ ${given[process.roles]:-controller} == *controller* && $metadata == /* ]]; then
+    if [ -d "$metadata/raft" ]; then
+      printf 'metadata %s present\n' "$1"
+    elif [ -f "$home/server.log" ] && [ -n "${given[controller.quorum.voters]:-}" ] && ! node_running "$1"; then
+      printf 'metadata %s lost\n' "$1"
+    fi
+  fi
+  if [ -f "$logs/voters" ]; then printf 'voters %s %s\n' "$(stat -c %Y "$logs/voters")" "$(paste -sd, "$logs/voters")"; fi
+  if [ "${given[ssl.keystore.location]:-}" = "$home/node.pem" ] && ! [ -f "$home/node.pem" ]; then printf 'keyless %s\n' "$1"; fi
+}
+
+first_log_dir() { node_property "$1" log.dirs | sed 's/ *,.*//'; }
+
+metadata_dir() {
+  local given
+  given=$(node_property "$1" metadata.log.dir)
+  printf '%s' "${given:-$(first_log_dir "$1")/__metadata}"
+}
+
+# properties_without ID KEYS: the node's file, without comments and the keys that match the regular expression.
+properties_without() { read_properties "$(node_dir "$1")/server.properties" | LC_ALL=C sed -E "/^($2)=/d"'; s/\\([^u]|$)/\\\\\1/g'; }
+
+# host_shared_properties ID: the keys that another node can take over. Fails if they would not be enough.
+host_shared_properties() {
+  local shared own='process.roles|(node|broker|cluster).id|(advertised.)?listeners|http.listener|broker.rack|log.dirs|metadata.log.dir'
+  shared=$(properties_without "$1" "$own|controller.quorum.(voters|bootstrap.servers)")
+  if ! [[ $(node_property "$1" listeners) =~ ^(\ *(CLIENT|INTERNAL|RAFT):[^,]*,?)+$ ]] || [[ $shared == *password* ]] ||
+    [[ $(first_log_dir "$1") != "$(node_dir "$1")"/* ]]; then
+    die "node $1 has its own listeners, passwords or log.dirs, which cannot be copied to another node"
+  fi
+  printf '%s\n' "$shared"
+}
+
+# host_rejoin ID CONTROLLERS: makes a stopped node, which is not a voter, join the quorum of these controllers. Its previous
+# file and metadata move to a folder replaced-*. The file changes first: an initial voter without metadata creates a quorum.
+host_rejoin() {
+  local home raft listeners advertised metadata kept
+  home=$(node_dir "$1") metadata=$(metadata_dir "$1")
+  if node_running "$1"; then die "node $1 is running; stop it, and run this again"; fi
+  raft=$(node_property "$1" controller.quorum.voters | tr -d ' ' | tr ',' '\n' | sed -n "s/^$1@//p")
+  if [ -z "$raft" ] && ! [ -d "$metadata" ] && [ "$(node_property "$1" controller.quorum.bootstrap.servers)" = "$2" ]; then return 0; fi
+  listeners=$(node_property "$1" listeners) advertised=$(node_property "$1" advertised.listeners)
+  if [ -n "$raft" ] && [[ $listeners != *RAFT://* ]] && [[ $listeners =~ INTERNAL://([^,]*): ]]; then
+    listeners+=,RAFT://${BASH_REMATCH[1]}:${raft##*:} advertised+=${advertised:+,RAFT://$raft}
+  fi
+  kept=$(mktemp -d "$home/replaced-XXXXXX")
+  cp -p "$home/server.properties" "$kept"
+  write_private "$home/server.properties" "$(
+    properties_without "$1" '(advertised.)?listeners|controller.quorum.(voters|bootstrap.servers)'
+    printf '%s\n' "listeners=$listeners" ${advertised:+"advertised.listeners=$advertised"} "controller.quorum.bootstrap.servers=$2"
+  )"
+  sync "$home/server.properties" "$home"
+  if [[ $(roles_of "$1") == *controller ]] && [ -d "$metadata" ]; then
+    find "$metadata/" -mindepth 1 -maxdepth 1 \( -name raft -o -name meta.properties \) -exec mv -t "$kept" {} +
+  fi
+  say "the previous configuration and metadata of node $1 are in $kept"
+}
+
+# host_recover ID LAUNCHER [OPTION]: runs metadata-quorum recover for a stopped voter.
+host_recover() {
+  local launcher=$2
+  [[ $launcher == /* ]] || launcher=$FLOTILLA_CLUSTER/$launcher
+  FLOTILLA_OPTS='' "$launcher" metadata-quorum recover --metadata-dir "$(metadata_dir "$1")" "${@:3}" </dev/null
 }
 
 # host_forget ID...: records that these stopped nodes have left the cluster. The record is a directory, which takes the
@@ -175,6 +250,7 @@ host_start() {
     return 0
   fi
   [[ $launcher == /* ]] || launcher=$FLOTILLA_CLUSTER/$launcher
+  link_launcher "$launcher"
   # The node rotates server.log; server.out has what the launcher and the JVM print, since the previous start.
   if [ -s "$home/server.out" ]; then mv -f "$home/server.out" "$home/server.out.1"; fi
   if has_unit "$1"; then
@@ -182,6 +258,14 @@ host_start() {
   else
     FLOTILLA_LOG_FILE=$home/server.log setsid nohup "$launcher" server "$home/server.properties" >>"$home/server.out" 2>&1 </dev/null &
     echo $! >"$home/pid"
+  fi
+}
+
+# link_launcher LAUNCHER: a deployed package's name changes, so the commands that work on a node's files get bin/flotilla.
+link_launcher() {
+  local link=$FLOTILLA_CLUSTER/bin/flotilla
+  if [[ $1 == "$FLOTILLA_CLUSTER"/flotilla-* ]] && { [ -L "$link" ] || ! [ -e "$link" ]; }; then
+    { mkdir -p "${link%/*}" && ln -sfn "$1" "$link"; } || true # a node must start on a full disk too
   fi
 }
 

@@ -4,7 +4,7 @@
 # The plan, by node id. plan_port is the node's client port; its internal, Raft and HTTP ports are the next three.
 declare -A plan_host=() plan_roles=() plan_port=() left_out=()
 # added: the nodes that this run adds to an existing cluster. plan_voters and plan_controllers go into the new nodes' files.
-plan_ids=() added=() plan_voters='' plan_controllers=''
+plan_ids=() added=() plan_voters='' plan_controllers='' all_hosts_listed=true
 
 # plan_node ID HOST ROLES PORT
 plan_node() {
@@ -16,7 +16,7 @@ plan_node() {
 # the host's first free port among base_port, base_port + 10 and so on. The id of a forgotten node is never used again,
 # nor is a port at which the nodes still look for a controller.
 place_node() {
-  local id host=${hosts[0]} other port=$base_port taken=,$plan_controllers,
+  local id host=${hosts[0]} other port=$base_port taken=$bootstrap_servers,
   declare -A load=()
   for id in "${plan_ids[@]}"; do load[${plan_host[$id]}]=$((${load[${plan_host[$id]}]:-0} + 1)); done
   for other in "${hosts[@]}"; do if [ "${load[$other]:-0}" -lt "${load[$host]:-0}" ]; then host=$other; fi; done
@@ -50,9 +50,9 @@ plan_new_cluster() {
   plan_controllers=$(each_endpoint controller internal)
 }
 
-# plan_existing_cluster: every node keeps the host, roles and ports of its server.properties. Sets cluster_id and base_port.
-plan_existing_cluster() {
-  local id first='' known_port
+# plan_found_nodes: every node keeps the host, roles and ports of its server.properties. Sets cluster_id.
+plan_found_nodes() {
+  local id first=''
   for id in $(found_ids); do
     first=${first:-$id}
     [ "${node_cluster[$id]}" = "${node_cluster[$first]}" ] ||
@@ -66,37 +66,58 @@ plan_existing_cluster() {
     if [ "${node_voters[$id]}" != - ]; then plan_voters=${plan_voters:-${node_voters[$id]}}; fi
   done
   cluster_id=${node_cluster[$first]}
+}
+
+# plan_existing_cluster: the nodes that were found, those that are missing, and those to add. Sets base_port.
+plan_existing_cluster() {
+  local known_port
+  plan_found_nodes
   plan_missing_voters
-  plan_controllers=$(tr ',' '\n' <<<"$bootstrap_servers,$(each_endpoint controller internal)" | awk 'NF && !seen[$0]++' | paste -sd, -)
+  skip_emptied_voters
+  plan_controllers=$(each_endpoint controller internal)
   known_port=$({ for_each_line "${plan_port[@]}"; tr ',' '\n' <<<"$plan_voters" | awk -F: 'NF { print $NF - 2 }'; } | sort -n | sed -n 1p)
+  # The nodes on the first ports may have left.
+  if [ ${#forgotten[@]} -gt 0 ] && [ "${base_port:-$known_port}" -lt "$known_port" ]; then known_port=$base_port; fi
   [ "${base_port:-$known_port}" = "$known_port" ] ||
     die "the cluster in $cluster_dir uses base port $known_port, not $base_port; omit --base-port, or choose another --dir"
   base_port=$known_port
   # An unreachable host may have nodes with any id.
-  if [ ${#unreachable[@]} = 0 ]; then plan_added_nodes; fi
+  if [ ${#unreachable[@]} = 0 ] && $all_hosts_listed; then plan_added_nodes; fi
 }
 
-# plan_missing_voters: the initial voters that have no directory. They are created only if no node has data yet.
+# plan_missing_voters: the current and initial voters that have no directory. They are created only if no node has data yet.
 plan_missing_voters() {
-  local voter id host candidate roles=controller
+  local voter id host address roles=controller
   if [ "$(count_of broker,controller)" -gt 0 ]; then roles=broker,controller; fi
-  for voter in ${plan_voters//,/ }; do
-    id=${voter%%@*} host=''
-    [ -z "${node_at[$id]:-}${forgotten[$id]:-}" ] || continue
-    for candidate in "${hosts[@]}"; do
-      if [[ $voter == *"@$(address_of "$candidate"):"* ]]; then host=$candidate; fi
-    done
-    [ -n "$host" ] ||
-      die "the cluster in $cluster_dir has the voters $plan_voters, but the host of node $id is not listed; list it, or if the" \
-        "node has left the cluster: $bin_dir/stop-cluster.sh$(again) --node $id --forget"
-    plan_node "$id" "$host" "$roles" $((${voter##*:} - 2))
-    if [ -z "${unreachable[$host]:-}" ] && [[ " ${node_used[*]} " == *" yes "* ]]; then
-      left_out[$id]=yes
-      say "$(at "$host")node $id is skipped: its directory ${dir_at[$host]}/node-$id is missing, and a" \
-        "controller without its data could vote twice in a term. Check that the disk is mounted. If it is lost, see" \
-        "\"Replace a voter that lost its disk\" in docs/operate/recovery.md" >&2
+  for voter in ${stored_voters//,/ } ${plan_voters//,/ }; do
+    id=${voter%%@*} address=${voter#*@}
+    [ -z "${plan_host[$id]:-}${forgotten[$id]:-}" ] || continue
+    host=$(host_with_address "${address%:*}")
+    plan_node "$id" "${host:-${address%:*}}" "$roles" $((${voter##*:} - 2))
+    if [ -z "$host" ]; then
+      left_out[$id]=yes all_hosts_listed=false
+      say "the cluster in $cluster_dir has the voters ${stored_voters:-$plan_voters}, but the host of node $id is not listed; list it." \
+        "If it is lost, see replace-node.sh --help. If the node has left the cluster: $bin_dir/stop-cluster.sh$(again) --node $id --forget" >&2
+    elif [ -z "${unreachable[$host]:-}" ] && [[ " ${node_used[*]} ${node_metadata[*]} " =~ \ (yes|present)\  ]]; then
+      skip_voter "$id" "its directory ${dir_at[$host]}/node-$id is missing"
     fi
   done
+}
+
+# skip_emptied_voters: such a node asks only the controllers in its own file, and creates a second quorum if none responds.
+skip_emptied_voters() {
+  local id
+  [[ " ${node_metadata[*]} " == *" present "* ]] || [ ${#unreachable[@]} -gt 0 ] || ! $all_hosts_listed || return 0
+  for id in $(found_ids); do
+    if [ "${node_metadata[$id]:-}" = lost ]; then skip_voter "$id" "its metadata directory is empty"; fi
+  done
+}
+
+# skip_voter ID CAUSE
+skip_voter() {
+  left_out[$1]=yes
+  say "$(at "${plan_host[$1]}")node $1 is skipped: $2, and a controller without its data could vote twice in a term. Check that" \
+    "the disk is mounted. If it is lost, run: $bin_dir/replace-node.sh$(again) --node $1" >&2
 }
 
 # plan_added_nodes: the brokers whose directory is missing, then those that the counts ask for.

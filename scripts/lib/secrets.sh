@@ -17,11 +17,16 @@ secrets_of() {
 
 # open_secrets: after inspect_hosts. A cluster that is secure stays so. Sets secure, secrets, scheme and command_config.
 open_secrets() {
+  local record
   secrets=$(secrets_of "${hosts[0]}")
   if [ -n "$secure_first_host" ]; then
     secure=true
     # --hosts may name only some of the hosts.
     if ! [ -d "$secrets" ] && [ -d "$(secrets_of "$secure_first_host")" ]; then secrets=$(secrets_of "$secure_first_host"); fi
+    # The first host may have been replaced since.
+    for record in "$run_dir"/secrets/*/cluster-*; do
+      if [ -f "$record" ] && [[ " ${node_cluster[*]} " == *" ${record##*/cluster-} "* ]]; then secrets=${record%/*}; fi
+    done
   elif $secure && [ ${#node_at[@]} -gt 0 ]; then
     die "--secure: the cluster in $cluster_dir was created without it; see \"Securing a running cluster\" in docs/operate/security.md"
   fi
@@ -50,7 +55,12 @@ certificate() {
   if $dry_run; then say "here$ ${command[*]}"; else "${command[@]}" >/dev/null; fi
 }
 
-# issue_certificates ID...: for those of the nodes that are new, and for the administrator of a new cluster.
+needs_keys() { $secure && { [ -z "${node_at[$1]:-}" ] || [ -n "${keyless[$1]:-}" ]; }; }
+
+# record_cluster_id: lets open_secrets find the folder without the cluster's first host.
+record_cluster_id() { if $secure && $remote && ! $dry_run && [ -w "$secrets" ]; then touch "$secrets/cluster-$cluster_id"; fi; }
+
+# issue_certificates ID...: for those of the nodes that have none, and for the administrator of a new cluster.
 issue_certificates() {
   local id
   if [ ${#node_at[@]} = 0 ]; then
@@ -60,12 +70,13 @@ issue_certificates() {
     fi
   fi
   for id in "$@"; do
-    [ -z "${node_at[$id]:-}" ] || continue
+    needs_keys "$id" || continue
     if [ ${#node_at[@]} -gt 0 ] && ! [ -f "$secrets/ca.key" ]; then
       die "$secrets/ca.key is missing, and is needed to issue the certificate of the new node $id; restore it"
     fi
     certificate --node "$id" --host "$(address_of "${plan_host[$id]}")"
   done
+  record_cluster_id
 }
 
 # send_keys HOST ID: node_program passes the two variables through ssh's standard input.

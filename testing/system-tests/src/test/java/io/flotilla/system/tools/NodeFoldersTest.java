@@ -93,8 +93,48 @@ class NodeFoldersTest {
         node(2, "controller.quorum.voters=" + VOTERS);
 
         assertThat(plan(":"))
-                .contains("node 3 is skipped", "Replace a voter that lost its disk")
+                .contains("node 3 is skipped", "replace-node.sh --dir " + folder + " --node 3")
                 .endsWith("start 1 2; add \n");
+    }
+
+    @Test
+    void soleSurvivorStartsWithoutTheHostsOfTheOtherVoters() throws Exception {
+        node(3, "controller.quorum.voters=1@a:31002,2@b:31002,3@127.0.0.1:31022");
+
+        assertThat(plan(":")).contains("the host of node 1 is not listed").endsWith("start 3; add \n");
+    }
+
+    @Test
+    void missingVoterThatJoinedLaterIsNotCreatedAsABroker() throws Exception {
+        Files.writeString(
+                node(1, "").resolve("data/voters"), "1@127.0.0.1:31001\n2@127.0.0.1:31011\n3@127.0.0.1:31021\n");
+        node(3, "");
+
+        assertThat(plan(":")).contains("node 2 is skipped").endsWith("start 1 3; add \n");
+    }
+
+    @Test
+    void emptiedInitialVoterDoesNotCreateASecondQuorum() throws Exception {
+        Files.createFile(node(1, "controller.quorum.voters=1@127.0.0.1:31002").resolve("server.log"));
+        Files.createDirectories(node(2, "").resolve("data/__metadata/raft"));
+
+        assertThat(plan(":")).contains("node 1 is skipped").endsWith("start 2; add \n");
+    }
+
+    @Test
+    void replacementNeedsASurvivorAndWithoutAMajorityConsent() throws Exception {
+        assertThat(refusedReplacement("--node 1 --accept-data-loss")).contains("no other controller");
+
+        Files.createDirectories(node(3, "controller.quorum.voters=" + VOTERS).resolve("data/__metadata/raft"));
+        assertThat(refusedReplacement("--node 1 --accept-data-loss")).contains("add --node 2");
+        assertThat(refusedReplacement("--node 1 --node 2")).contains("add --accept-data-loss");
+    }
+
+    private String refusedReplacement(String options) throws Exception {
+        Shell.Run run = Shell.run(Map.of(), Shell.SCRIPTS + "/replace-node.sh --dir " + folder + " " + options);
+        assertThat(run.code()).as(run.output()).isEqualTo(1);
+        assertThat(folder.resolve("node-1")).doesNotExist();
+        return run.output();
     }
 
     @Test
@@ -170,8 +210,9 @@ class NodeFoldersTest {
                 cluster.id=one
                 listeners=CLIENT://127.0.0.1:%d,INTERNAL://127.0.0.1:%d
                 controller.quorum.bootstrap.servers=127.0.0.1:31001,127.0.0.1:31011,127.0.0.1:31021
+                log.dirs=%s/data
                 %s
-                """.formatted(id, port, port + 1, line));
+                """.formatted(id, port, port + 1, node, line));
         return node;
     }
 }

@@ -1,0 +1,84 @@
+package io.flotilla.system.hosts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.flotilla.system.hosts.SshHosts.Result;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A secure cluster keeps its records while each of its nodes is lost and replaced, over real ssh. */
+@Tag("process")
+class ReplacedHostsTest {
+    private static final String LATER_HOSTS = "--dir replaced --hosts host2,host3,host4";
+
+    @RegisterExtension
+    static final SshHosts HOSTS = SshHosts.of(4);
+
+    @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void firstHostIsReplacedAndItsSuccessorIsThenTheSoleSurvivor() throws IOException {
+        String started =
+                succeeds(script("start-cluster.sh", "--dir replaced --hosts host1,host2,host3 --secure --timeout 280"));
+        Matcher printed = Pattern.compile("(?m)^  secrets +(\\S+)").matcher(started);
+        assertThat(printed.find()).as(started).isTrue();
+        Path secrets = Path.of(printed.group(1));
+        try {
+            String server = "--bootstrap-server=host2:9092";
+            String config = "--command-config=" + secrets.resolve("client.properties");
+            succeeds(HOSTS.flotilla("", "topics", server, config, "--create", "--topic=t"));
+            succeeds(HOSTS.flotilla("kept\n", "console-producer", server, config, "--topic=t"));
+            succeeds(HOSTS.on(2, "echo log.retention.ms=-1 >>replaced/node-2/server.properties"));
+
+            HOSTS.cutPower(1);
+            succeeds(script("replace-node.sh", LATER_HOSTS + " --node 1@host4"));
+            assertThat(HOSTS.home(4).resolve("replaced/node-1/server.properties"))
+                    .content()
+                    .contains("log.retention.ms=-1")
+                    .doesNotContain("host1", "controller.quorum.voters");
+
+            lose(2, "replaced");
+            lose(3, "replaced/node-3/data");
+            assertThat(succeeds(script("replace-node.sh", LATER_HOSTS + " --node 2 --node 3 --accept-data-loss")))
+                    .contains("recovered the metadata quorum from node 1");
+
+            assertThat(succeeds(script("cluster-status.sh", LATER_HOSTS))).contains("LiveVoters:        [1, 2, 3]");
+            assertThat(succeeds(HOSTS.flotilla(
+                            "",
+                            "console-consumer",
+                            server,
+                            config,
+                            "--topic=t",
+                            "--partition=0",
+                            "--from-beginning",
+                            "--max-messages=1")))
+                    .contains("kept");
+            succeeds(HOSTS.on(2, "PATH=~/replaced/bin:$PATH; flotilla config check replaced/node-2/server.properties"));
+        } finally {
+            MoreFiles.deleteRecursively(secrets, RecursiveDeleteOption.ALLOW_INSECURE);
+        }
+    }
+
+    private static void lose(int host, String directory) throws IOException {
+        HOSTS.cutPower(host);
+        HOSTS.boot(host);
+        MoreFiles.deleteRecursively(HOSTS.home(host).resolve(directory), RecursiveDeleteOption.ALLOW_INSECURE);
+    }
+
+    private static Result script(String name, String options) {
+        return HOSTS.script(name, options.split(" ", -1));
+    }
+
+    private static String succeeds(Result result) {
+        assertThat(result.exitCode()).as(result.output()).isZero();
+        return result.output();
+    }
+}
