@@ -75,7 +75,7 @@ final class CommittedOffsets {
         PartitionId partition = new PartitionId(topic.id(), entry.partition());
         Group group = context.groups().named(name);
         var value = new PendingOffsets.Value(
-                new StoredOffset(entry.offset().orElseThrow(), entry.leaderEpoch(), entry.metadata(), nowMs),
+                stored(entry, context, nowMs),
                 group == null ? 1 : group.pending().nextOrder(partition));
         Optional<FlotillaError> error =
                 group == null || group.pending().of(partition).size() < 2
@@ -235,16 +235,19 @@ final class CommittedOffsets {
         return fetched;
     }
 
+    private static StoredOffset stored(OffsetCommit.Entry entry, GroupContext context, long nowMs) {
+        long retentionMs = context.topics().featureLevel() < FeatureRange.OFFSET_RETENTION ? 0 : entry.retentionMs();
+        return new StoredOffset(
+                entry.offset().orElseThrow(), entry.leaderEpoch(), entry.metadata(), nowMs, retentionMs);
+    }
+
     private static void put(
             String group, OffsetCommit.Entry entry, GroupContext context, DecisionBuilder builder, long nowMs) {
         TopicImage topic = Objects.requireNonNull(context.topics().find(entry.topic()));
         PartitionId partition = new PartitionId(topic.id(), entry.partition());
         Group known = context.groups().named(group);
         if (entry.offset().isPresent()) {
-            builder.add(new StateChange.Offset(
-                    group,
-                    partition,
-                    new StoredOffset(entry.offset().getAsLong(), entry.leaderEpoch(), entry.metadata(), nowMs)));
+            builder.add(new StateChange.Offset(group, partition, stored(entry, context, nowMs)));
         } else if (known != null && known.offsets().containsKey(partition)) {
             builder.add(new StateChange.Offset(group, partition, null));
         }

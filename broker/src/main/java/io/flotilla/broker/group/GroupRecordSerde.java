@@ -205,7 +205,8 @@ final class GroupRecordSerde {
         GroupOffsetValue.Builder message = GroupOffsetValue.newBuilder()
                 .setOffset(offset.offset())
                 .setMetadata(offset.metadata())
-                .setCommitTimeMs(offset.commitTimeMs());
+                .setCommitTimeMs(offset.commitTimeMs())
+                .setRetentionMs(offset.retentionMs());
         offset.leaderEpoch().ifPresent(message::setLeaderEpoch);
         return message.build();
     }
@@ -215,7 +216,8 @@ final class GroupRecordSerde {
                 message.getOffset(),
                 message.hasLeaderEpoch() ? OptionalInt.of(message.getLeaderEpoch()) : OptionalInt.empty(),
                 message.getMetadata(),
-                message.getCommitTimeMs());
+                message.getCommitTimeMs(),
+                message.getRetentionMs());
     }
 
     private static List<StoredPartitions> messages(PartitionSet partitions) {

@@ -47,7 +47,7 @@ final class NewPartitionOffsets {
             GroupContext context,
             DecisionBuilder builder,
             EventTime now) {
-        StoredOffset start = new StoredOffset(0, OptionalInt.empty(), "", now.wallMs());
+        StoredOffset start = new StoredOffset(0, OptionalInt.empty(), "", now.wallMs(), 0);
         for (TopicId topic : consumedTopics(group, context)) {
             int count = partitionCount(context.topics(), topic);
             for (int number = firstNew.applyAsInt(topic); number < count; number++) {

@@ -14,12 +14,14 @@ final class OffsetExpiry {
     /** How often one offset is rewritten per retention period at most, however often clients renew it. */
     private static final int RENEWALS_PER_RETENTION_MAX = 10;
 
+    private long retentionMs;
     private long nextNanos = Session.NEVER;
     /** The last group checked by the scan in progress; null between scans. */
     private @Nullable String lastScanned;
 
     /** Schedules the next scan, one check interval from now. */
     void start(GroupSettings settings, long nowNanos) {
+        retentionMs = settings.offsetsRetentionMs();
         nextNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(settings.offsetsRetentionCheckIntervalMs());
     }
 
@@ -51,7 +53,8 @@ final class OffsetExpiry {
         for (PartitionId partition : partitions.all()) {
             StoredOffset old = group.offsets().get(partition);
             if (old != null && old.commitTimeMs() <= dueMs && builder.size() < GroupSettings.OFFSETS_PER_CALL_MAX) {
-                StoredOffset renewed = new StoredOffset(old.offset(), old.leaderEpoch(), old.metadata(), now.wallMs());
+                StoredOffset renewed = new StoredOffset(
+                        old.offset(), old.leaderEpoch(), old.metadata(), now.wallMs(), old.retentionMs());
                 builder.add(new StateChange.Offset(group.name(), partition, renewed));
             }
         }
@@ -59,15 +62,16 @@ final class OffsetExpiry {
 
     /**
      * Deletes the offsets committed at or before {@code untilMs}, if the group has been empty since then. As in Kafka,
-     * a group without offsets does not wait for that.
+     * a group without offsets does not wait for that. An offset with a longer retention of its own stays longer.
      */
-    private static void expire(Group group, long untilMs, DecisionBuilder builder) {
+    private void expire(Group group, long untilMs, DecisionBuilder builder) {
         if (!group.offsets().isEmpty() && group.emptySinceMs() > untilMs) {
             return;
         }
         List<PartitionId> expired = new ArrayList<>();
         group.offsets().forEach((partition, offset) -> {
-            if (offset.commitTimeMs() <= untilMs) {
+            long extensionMs = offset.retentionMs() - retentionMs;
+            if (offset.commitTimeMs() <= untilMs && untilMs - offset.commitTimeMs() >= extensionMs) {
                 expired.add(partition);
             }
         });

@@ -6,5 +6,6 @@ import java.util.OptionalInt;
  * The persistent state of a committed offset.
  *
  * @param commitTimeMs milliseconds since the Unix epoch
+ * @param retentionMs the least time to keep it after its commit; 0 if only offsets.retention.minutes applies
  */
-record StoredOffset(long offset, OptionalInt leaderEpoch, String metadata, long commitTimeMs) {}
+record StoredOffset(long offset, OptionalInt leaderEpoch, String metadata, long commitTimeMs, long retentionMs) {}

@@ -222,6 +222,28 @@ class CommittedOffsetsTest {
     }
 
     @Test
+    void aCommitCanLengthenItsRetentionButNotShortenIt() {
+        group.commitsAsKafka(
+                "",
+                0,
+                offset("orders", 0, 8).withRetentionMs(1),
+                offset("orders", 1, 8).withRetentionMs(3 * WEEK_MS));
+        group.failOver().after(WEEK_MS / 2);
+        assertThat(fetched()).hasSize(2);
+        group.after(2 * WEEK_MS);
+        assertThat(fetched()).extracting(FetchedOffset::partition).containsExactly(1);
+        assertThat(group.after(WEEK_MS).committed("orders", 1)).isEqualTo(-1);
+    }
+
+    @Test
+    void theRetentionOfACommitWaitsForItsFeatureLevel() {
+        group.topics.atFeatureLevel(FeatureRange.OFFSET_RETENTION - 1);
+        group.topicsChanged().commitsAsKafka("", 0, offset("orders", 0, 8).withRetentionMs(3 * WEEK_MS));
+        assertThat(group.committed("orders", 0)).isEqualTo(8);
+        assertThat(group.after(2 * WEEK_MS).committed("orders", 0)).isEqualTo(-1);
+    }
+
+    @Test
     void groupsAreListedByState() {
         group.commits("", 0, offset("orders", 0, 8));
         assertThat(listed(Set.of()))

@@ -73,11 +73,12 @@ record GroupOffsetsHandler(KafkaContext context) {
                 results.partitions().add(result);
                 pending.add(result);
                 offsets.add(offset(
-                        named,
-                        partition.partitionIndex(),
-                        partition.committedOffset(),
-                        partition.committedLeaderEpoch(),
-                        partition.committedMetadata()));
+                                named,
+                                partition.partitionIndex(),
+                                partition.committedOffset(),
+                                partition.committedLeaderEpoch(),
+                                partition.committedMetadata())
+                        .withRetentionMs(Math.max(0, body.retentionTimeMs())));
             }
         }
         return Chunks.run(

@@ -79,6 +79,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the cached responses to administrative requests are also limited by size. */
     public static final int BOUNDED_RESPONSES = 15;
 
+    /** From this level on: a committed offset keeps the retention time that its Kafka client asked for. */
+    public static final int OFFSET_RETENTION = 15;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

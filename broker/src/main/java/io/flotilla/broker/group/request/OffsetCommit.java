@@ -53,6 +53,7 @@ public record OffsetCommit(
      * @param leaderEpoch the epoch of the last record that was read
      * @param metadata at most offset.metadata.max.bytes characters
      * @param expected makes the commit conditional
+     * @param retentionMs keeps the offset for this long, if that exceeds offsets.retention.minutes; at least 0
      */
     public record Entry(
             NamedTopic topic,
@@ -60,9 +61,24 @@ public record OffsetCommit(
             OptionalLong offset,
             OptionalInt leaderEpoch,
             String metadata,
-            Optional<Expected> expected) {
+            Optional<Expected> expected,
+            long retentionMs) {
+        public Entry(
+                NamedTopic topic,
+                int partition,
+                OptionalLong offset,
+                OptionalInt leaderEpoch,
+                String metadata,
+                Optional<Expected> expected) {
+            this(topic, partition, offset, leaderEpoch, metadata, expected, 0);
+        }
+
         public Entry(NamedTopic topic, int partition, OptionalLong offset, OptionalInt leaderEpoch, String metadata) {
             this(topic, partition, offset, leaderEpoch, metadata, Optional.empty());
+        }
+
+        public Entry withRetentionMs(long ms) {
+            return new Entry(topic, partition, offset, leaderEpoch, metadata, expected, ms);
         }
 
         public Entry withoutOffset() {
