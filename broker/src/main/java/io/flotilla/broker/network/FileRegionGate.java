@@ -6,7 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.PendingWriteQueue;
-import java.nio.channels.ClosedChannelException;
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -99,7 +99,7 @@ public final class FileRegionGate extends ChannelOutboundHandlerAdapter {
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
         if (held != null) {
-            held.removeAndFailAll(new ClosedChannelException());
+            held.removeAndFailAll(new IOException("the connection is closed"));
         }
         if (reload != null) {
             reload.cancel(false);
