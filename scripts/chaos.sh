@@ -3,6 +3,7 @@
 #
 # Usage: chaos.sh list
 #        chaos.sh run NAME... [--seed S] [--minutes M] [--acks all|1] [--keep]
+#        chaos.sh run soak [--seed S] [--minutes M] [--leak RESOURCE,...] [--runbooks] [--hold]
 #        chaos.sh check HISTORY [--report FILE]
 #        chaos.sh clean
 #
@@ -14,10 +15,14 @@
 #     --minutes M  duration of fault injection (default 2; 0.1 usually injects one fault)
 #     --acks 1     produce with acks=1, which can lose or duplicate records; power-loss-replicated shows a loss reliably
 #     --keep       also keep the history of a passing run
+#   run soak       age a cluster, replace every node, then follow the runbooks of docs/operate
+#     --minutes M  how long clients run (default 20, at least 3); below 20, the runbooks need --runbooks
+#     --leak R,... make a node leak heap, descriptors, threads or files, which must fail the run
+#     --hold       leave the cluster running after the verdict, until Ctrl-C
 #   check HISTORY  check a recorded history; --report also writes its HTML report
 #   clean          remove the containers and loop mounts left by a killed run
 #
-# Each run writes run/chaos/NAME-SEED/report.html. A failed run also leaves its history (JSON Lines, one operation per line)
+# Each run but soak writes run/chaos/NAME-SEED/report.html. A failed run also leaves its history (JSON Lines, one operation per line)
 # and the node logs there. Network and disk faults need root.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -40,7 +45,7 @@ case "${1:-}" in
     require_java
     require_build
     if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-      (ensure_debian_packages e2fsprogs iptables libfaketime xfsprogs) || say "network, disk and clock faults may be unavailable"
+      (ensure_debian_packages curl e2fsprogs iptables kcat libfaketime openssl xfsprogs) || say "network, disk and clock faults may be unavailable"
     fi
     "$FLOTILLA_SCRIPTS/build-image.sh" --cds
     arguments=" $* "

@@ -130,7 +130,7 @@ maven() {
 # Filters Maven's output down to modules, test classes, errors and the messages of failed tests.
 progress() {
   local line failing=false class='Tests run: ([0-9]+),.* Time elapsed: ([0-9.]+ s) -- in (.*)'
-  local story='^(scenario|ready|kill|acks|txns|jobs|kv|gap|recovery|fault|leaders|outage|target|errors|expected|report|anomaly|verdict|kept|base:|image:) ?'
+  local story='^(scenario|ready|kill|acks|txns|jobs|kv|gap|recovery|fault|leaders|outage|target|errors|usage|clients|bystander|expected|report|anomaly|verdict|kept|base:|image:) ?'
   local module='^.INFO. Building (flotilla-[a-z-]+) .*(.[0-9]+/[0-9]+.)$'
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then
@@ -234,7 +234,7 @@ install_tools() {
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     # One call, before any background job starts, because apt holds a global lock.
     if $full; then packages+=(kcat python3-kafka strace); fi
-    if $containers; then packages+=(debootstrap debian-archive-keyring e2fsprogs iptables libfaketime xfsprogs); fi
+    if $containers; then packages+=(curl debootstrap debian-archive-keyring e2fsprogs iptables libfaketime xfsprogs); fi
     (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
   fi
   $full || return 0

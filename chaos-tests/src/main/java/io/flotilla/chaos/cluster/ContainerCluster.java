@@ -4,12 +4,13 @@ import io.flotilla.client.Admin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ContainerCluster implements AutoCloseable {
     private final PrivateNetwork network = PrivateNetwork.create();
-    private final List<ContainerNode> nodes = new ArrayList<>();
+    private final List<ContainerNode> nodes = new CopyOnWriteArrayList<>();
     private @Nullable DriverContainer driver;
     private final Set<Integer> retired = ConcurrentHashMap.newKeySet();
+    private volatile Map<String, String> credentials = Map.of();
     private boolean closed;
 
     /** An operation on one node. */
@@ -40,10 +42,23 @@ public final class ContainerCluster implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "cluster-cleanup"));
         for (int id = 1; id <= size; id++) {
             LoopDisk disk = capabilities.contains(Capability.LOOP_DISKS) ? LoopDisk.create() : null;
-            nodes.add(
-                    new ContainerNode(id, size, network, overrides, disk, capabilities.contains(Capability.FAKE_TIME)));
+            nodes.add(new ContainerNode(id, size, network, overrides, disk, (node, container) -> {
+                if (capabilities.contains(Capability.FAKE_TIME)) {
+                    FakeTime.install(container);
+                }
+            }));
         }
         onAllNodes(node -> node.startFrom(image));
+    }
+
+    /** Adds a node with the next id and a loop disk, without starting it. The setup must configure it. */
+    public synchronized ContainerNode add(ContainerNode.Setup setup) throws IOException {
+        if (closed) {
+            throw new IllegalStateException("the cluster is closed");
+        }
+        int id = nodes.size() + 1;
+        nodes.add(new ContainerNode(id, id, network, Map.of(), LoopDisk.create(), setup));
+        return node(id);
     }
 
     /** The nodes that have not been retired. */
@@ -64,8 +79,12 @@ public final class ContainerCluster implements AutoCloseable {
         return nodes.get(id - 1);
     }
 
-    /** Runs the action on all nodes concurrently, and waits for all of them even if one fails. */
+    /** Runs the action on all current nodes concurrently, and waits for all of them even if one fails. */
     public void onAllNodes(NodeAction action) {
+        onEach(nodes(), action);
+    }
+
+    private static void onEach(List<ContainerNode> nodes, NodeAction action) {
         CompletableFuture.allOf(nodes.stream()
                         .map(node ->
                                 CompletableFuture.runAsync(() -> apply(action, node), task -> new Thread(task).start()))
@@ -87,8 +106,26 @@ public final class ContainerCluster implements AutoCloseable {
 
     /** Creates a client on the host. The caller closes it. */
     public Admin newAdmin(Duration timeout) {
-        return new Admin(Map.of(
-                "bootstrap.servers", bootstrapServers(), "default.api.timeout.ms", Long.toString(timeout.toMillis())));
+        return newAdmin(bootstrapServers(), timeout);
+    }
+
+    public Admin newAdmin(String servers, Duration timeout) {
+        Map<String, String> config = clientConfig();
+        config.put("bootstrap.servers", servers);
+        config.put("default.api.timeout.ms", Long.toString(timeout.toMillis()));
+        return new Admin(config);
+    }
+
+    /** Returns a new map with the settings that any client on the host needs. */
+    public Map<String, String> clientConfig() {
+        Map<String, String> config = new TreeMap<>(credentials);
+        config.put("bootstrap.servers", bootstrapServers());
+        return config;
+    }
+
+    /** Sets the security keys of the clients that are created from now on. */
+    public void useCredentials(Map<String, String> keys) {
+        credentials = Map.copyOf(keys);
     }
 
     /** Creates the container for the workload, which uses the image's client and writes {@code history} on the host. */
@@ -114,7 +151,7 @@ public final class ContainerCluster implements AutoCloseable {
         DriverContainer workload = driver;
         try (network;
                 workload) {
-            onAllNodes(ContainerNode::close);
+            onEach(nodes, ContainerNode::close);
         }
     }
 }

@@ -33,10 +33,15 @@ public final class ContainerNode {
     private final PrivateNetwork network;
     private final Map<String, String> overrides;
     private final @Nullable LoopDisk disk;
-    private final boolean fakeTime;
+    private final Setup setup;
 
     /** One per image that the node has run, oldest first. */
     private final List<GenericContainer<?>> containers = new CopyOnWriteArrayList<>();
+
+    /** Adjusts a node's container before it starts. */
+    public interface Setup {
+        void apply(ContainerNode node, GenericContainer<?> container) throws IOException;
+    }
 
     ContainerNode(
             int id,
@@ -44,13 +49,13 @@ public final class ContainerNode {
             PrivateNetwork network,
             Map<String, String> overrides,
             @Nullable LoopDisk disk,
-            boolean fakeTime) {
+            Setup setup) {
         this.id = id;
         this.size = size;
         this.network = network;
         this.overrides = overrides;
         this.disk = disk;
-        this.fakeTime = fakeTime;
+        this.setup = setup;
     }
 
     /** Starts the node in a new container of the image, with the data of its stopped container if it has one. */
@@ -65,9 +70,7 @@ public final class ContainerNode {
                 .withCreateContainerCmdModifier(
                         command -> command.withHostName(name(id)).withIpv4Address(address()));
         addHostNames(container, size, network);
-        if (fakeTime) {
-            FakeTime.install(container);
-        }
+        setup.apply(this, container);
         if (!containers.isEmpty()) {
             container.withVolumesFrom(container(), BindMode.READ_WRITE);
         } else if (disk != null) {
@@ -134,7 +137,37 @@ public final class ContainerNode {
 
     /** The returned firewall is valid only until the node's process exits. */
     public Firewall firewall() {
-        return new Firewall(Objects.requireNonNull(state().getPidLong()));
+        return new Firewall(pid());
+    }
+
+    /** Returns the id of the node's process on the host. */
+    public long pid() {
+        long pid = Objects.requireNonNull(state().getPidLong());
+        if (pid == 0) {
+            throw new IllegalStateException("node " + id + " is not running");
+        }
+        return pid;
+    }
+
+    /** Returns a host command that runs the script in a new container with this node's image, user and files. */
+    public List<String> shellCommand(String script) {
+        return List.of(
+                "docker",
+                "run",
+                "--rm",
+                "--pull=never",
+                "--label=" + LABEL + "=shell",
+                "--network=" + network.network().getId(),
+                "--volumes-from=" + container().getContainerId(),
+                "--entrypoint=bash",
+                container().getDockerImageName(),
+                "-ec",
+                script);
+    }
+
+    /** Returns whether the node has ever been started. */
+    public boolean isCreated() {
+        return !containers.isEmpty();
     }
 
     /** Sets how far the node's wall clock is ahead. Requires {@link Capability#FAKE_TIME}. */

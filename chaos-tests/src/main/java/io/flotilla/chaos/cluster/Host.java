@@ -5,11 +5,11 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
 /** Runs commands on the host of the containers. */
-final class Host {
+public final class Host {
     private Host() {}
 
     /** Returns the command's output. If the command fails, throws an IllegalStateException with that output. */
-    static String run(String... command) {
+    public static String run(String... command) {
         try {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();

@@ -53,6 +53,11 @@ public final class LoopDisk implements AutoCloseable {
         return mount;
     }
 
+    /** Returns the path of the loop device. */
+    public String device() throws IOException {
+        return Host.run("findmnt", "--noheadings", "--output", "SOURCE", path().toString());
+    }
+
     private boolean isMounted() throws IOException {
         if (!Files.exists(mount)) {
             return false;

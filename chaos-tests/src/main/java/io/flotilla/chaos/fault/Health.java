@@ -38,8 +38,7 @@ public final class Health {
         long beganNanos = clock.nanos();
         // Query every node: one that was cut off still has the healthy metadata from before the fault.
         for (ContainerNode node : containers.nodes()) {
-            try (Admin admin =
-                    new Admin(Map.of("bootstrap.servers", node.endpoint(), "default.api.timeout.ms", "3000"))) {
+            try (Admin admin = containers.newAdmin(node.endpoint(), Duration.ofSeconds(3))) {
                 for (String problem = problem(admin, epochsBefore);
                         !problem.isEmpty();
                         problem = problem(admin, epochsBefore)) {

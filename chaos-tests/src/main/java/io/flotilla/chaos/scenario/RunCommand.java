@@ -1,9 +1,15 @@
 package io.flotilla.chaos.scenario;
 
+import io.flotilla.chaos.soak.Resource;
+import io.flotilla.chaos.soak.SoakRun;
+import io.flotilla.chaos.soak.SoakSettings;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
@@ -33,9 +39,8 @@ public final class RunCommand implements Callable<Integer> {
 
     @Option(
             names = "--minutes",
-            defaultValue = "2",
-            description = "duration of the faults, 0.1 to 10; default: ${DEFAULT-VALUE}")
-    private double minutes;
+            description = "duration of the faults, 0.1 to 10; default: 2. For soak 3 to 120; default: 20")
+    private @Nullable Double minutes;
 
     @Option(
             names = "--acks",
@@ -52,17 +57,31 @@ public final class RunCommand implements Callable<Integer> {
     @Option(names = "--keep", description = "also keep the history of a passing run")
     private boolean keep;
 
+    @Option(
+            names = "--leak",
+            split = ",",
+            paramLabel = "RESOURCE",
+            description = "soak: make a node leak any of ${COMPLETION-CANDIDATES}, which must fail the run")
+    private Set<Resource> leaks = EnumSet.noneOf(Resource.class);
+
+    @Option(names = "--runbooks", description = "soak: follow the runbooks even after less than 20 minutes")
+    private boolean runbooks;
+
+    @Option(names = "--hold", description = "soak: leave the cluster running after the verdict, until Ctrl-C")
+    private boolean hold;
+
     @Override
     public Integer call() throws InterruptedException {
         List<Scenario> scenarios = names.stream()
                 .flatMap(name -> name.equals("all") ? Stream.of(Scenario.values()) : Stream.of(scenario(name)))
                 .toList();
+        if ((!leaks.isEmpty() || runbooks || hold) && !scenarios.contains(Scenario.SOAK)) {
+            throw new ParameterException(spec.commandLine(), "--leak, --runbooks and --hold apply only to soak");
+        }
         List<Scenario> failed = new ArrayList<>();
         for (Scenario scenario : scenarios) {
             long drawn = seed == null ? new SplittableRandom().nextLong(1_000_000) : seed;
-            RunSettings settings =
-                    new RunSettings(image, drawn, minutes, acks, folder.resolve(scenario + "-" + drawn), keep);
-            if (!holds(scenario, settings)) {
+            if (!holds(scenario, prepare(scenario, drawn))) {
                 failed.add(scenario);
             }
         }
@@ -74,12 +93,26 @@ public final class RunCommand implements Callable<Integer> {
         return failed.isEmpty() ? 0 : 1;
     }
 
+    private interface Run {
+        boolean holds() throws IOException, InterruptedException;
+    }
+
+    private Run prepare(Scenario scenario, long drawn) {
+        Path results = folder.resolve(scenario + "-" + drawn);
+        PrintWriter out = spec.commandLine().getOut();
+        if (scenario == Scenario.SOAK) {
+            double length = minutes == null ? SoakSettings.FULL_MINUTES : minutes;
+            boolean withRunbooks = runbooks || length >= SoakSettings.FULL_MINUTES;
+            return new SoakRun(new SoakSettings(image, drawn, length, results, leaks, withRunbooks, hold), out)::run;
+        }
+        RunSettings settings = new RunSettings(image, drawn, minutes == null ? 2 : minutes, acks, results, keep);
+        return () -> new ScenarioRun(scenario, settings, out).run().holds();
+    }
+
     /** An aborted scenario counts as failed, and does not stop the remaining ones. */
-    private boolean holds(Scenario scenario, RunSettings settings) throws InterruptedException {
+    private boolean holds(Scenario scenario, Run run) throws InterruptedException {
         try {
-            return new ScenarioRun(scenario, settings, spec.commandLine().getOut())
-                    .run()
-                    .holds();
+            return run.holds();
         } catch (IOException | RuntimeException e) {
             spec.commandLine().getErr().printf("chaos run: %s aborted: %s%n", scenario, e);
             return false;

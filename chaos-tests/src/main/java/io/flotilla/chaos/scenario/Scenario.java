@@ -7,6 +7,7 @@ import static io.flotilla.chaos.fault.Target.SERVING_BROKER;
 import static io.flotilla.chaos.fault.Target.SHARE_COORDINATOR;
 import static io.flotilla.chaos.fault.Target.TRANSACTION_COORDINATOR;
 
+import io.flotilla.chaos.cluster.Capability;
 import io.flotilla.chaos.fault.ClockJump;
 import io.flotilla.chaos.fault.Corruption;
 import io.flotilla.chaos.fault.Cycle;
@@ -30,8 +31,10 @@ import io.flotilla.chaos.history.Mop.Rule;
 import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** A named fault, with the configuration that it runs on and the evidence that it must leave in the history. */
 public enum Scenario {
@@ -100,16 +103,18 @@ public enum Scenario {
                     new Kill(Target.KV_LEADER),
                     new NetworkPartition(Target.KV_LEADER, Shape.PEERS),
                     new Pause(Target.KV_LEADER),
-                    new PowerLoss()));
+                    new PowerLoss())),
+    /** Has no single fault and no history, and runs in {@link io.flotilla.chaos.soak.SoakRun}. */
+    SOAK("age a cluster by a year in 20 minutes, replace every node, then follow the runbooks", null);
 
     static final int PARTITIONS = 6;
 
     private final String description;
 
     @SuppressWarnings("ImmutableEnumChecker") // every fault is a record of constants
-    private final Fault fault;
+    private final @Nullable Fault fault;
 
-    Scenario(String description, Fault fault) {
+    Scenario(String description, @Nullable Fault fault) {
         this.description = description;
         this.fault = fault;
     }
@@ -119,12 +124,13 @@ public enum Scenario {
     }
 
     Fault fault() {
-        return fault;
+        return Objects.requireNonNull(fault, "soak runs in SoakRun");
     }
 
     /** Returns why this host cannot run the scenario, or empty if it can. */
     Optional<String> unsupported() {
-        return fault.requires().stream()
+        Set<Capability> required = fault == null ? Set.of(Capability.LOOP_DISKS) : fault.requires();
+        return required.stream()
                 .sorted()
                 .flatMap(capability -> capability.missing().stream())
                 .findFirst();
@@ -178,6 +184,7 @@ public enum Scenario {
                 atLeast(replicas, replicas, PARTITIONS, 1, Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_CLIENT_ERRORS);
             // Allow one change per partition and of the controller: the first node to stall cannot know that all will.
             case SLOW_DISKS -> new Mop.Expectation(replicas, 0, 0, 0, faults, PARTITIONS, 1, Set.of());
+            case SOAK -> throw new IllegalStateException("soak records no history");
         };
     }
 

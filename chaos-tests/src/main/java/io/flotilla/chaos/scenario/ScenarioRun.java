@@ -148,10 +148,7 @@ public final class ScenarioRun {
                 "--partitions=" + Scenario.PARTITIONS,
                 "--seed=" + settings.seed(),
                 "--acks=" + settings.acks()));
-        if (scenario == Scenario.ROLLING_UPGRADE) {
-            // The release that the upgrade starts from has no Publish or Consume API.
-            arguments.add("--workloads=producer,consumer,reread,group");
-        } else if (scenario == Scenario.KAFKA_CLIENTS || scenario == Scenario.KAFKA_KILL_LEADER) {
+        if (scenario == Scenario.KAFKA_CLIENTS || scenario == Scenario.KAFKA_KILL_LEADER) {
             arguments.add("--workloads=kafka_producer,kafka_group,consumer");
         } else if (scenario == Scenario.QUEUES) {
             arguments.add("--workloads=producer,hasty,queue,ordered_queue,queue_consumer");

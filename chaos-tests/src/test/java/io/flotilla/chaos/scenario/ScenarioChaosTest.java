@@ -3,12 +3,15 @@ package io.flotilla.chaos.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.chaos.checker.Verdict;
+import io.flotilla.chaos.soak.SoakRun;
+import io.flotilla.chaos.soak.SoakSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
@@ -56,6 +59,13 @@ class ScenarioChaosTest {
         long seed = new SplittableRandom().nextLong(1_000_000);
         Path folder = Path.of("target", "chaos", scenario + "-" + seed).toAbsolutePath();
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
+        if (scenario == Scenario.SOAK) {
+            var settings = new SoakSettings(IMAGE, seed, MINUTES, folder, Set.of(), false, false);
+            assertThat(new SoakRun(settings, out).run())
+                    .as("seed %d, samples and logs in %s", seed, folder)
+                    .isTrue();
+            return;
+        }
         Verdict verdict =
                 new ScenarioRun(scenario, new RunSettings(IMAGE, seed, MINUTES, "all", folder, false), out).run();
         assertThat(verdict.holds())

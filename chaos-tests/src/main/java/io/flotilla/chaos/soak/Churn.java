@@ -1,0 +1,76 @@
+package io.flotilla.chaos.soak;
+
+import io.flotilla.model.time.Clock;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Runs each kind of short-lived client again and again, on a thread per kind. Closing it waits for the last ones. */
+final class Churn implements AutoCloseable {
+    private final Map<String, Integer> completed = new ConcurrentSkipListMap<>();
+    private final List<CompletableFuture<Void>> threads = new ArrayList<>();
+    private final SoakChecker checker;
+    private final Clock clock;
+    private volatile boolean closing;
+
+    /** The whole life of one client. */
+    interface Session {
+        /** Runs the client. No other has its name; the number counts the clients of its kind from 0. */
+        void run(String name, int number) throws IOException;
+    }
+
+    /** A kind of client, and the mean pause between two of them. */
+    record ClientType(String name, int pauseMs, Session session) {}
+
+    Churn(List<ClientType> types, long seed, SoakChecker checker, Clock clock) {
+        this.checker = checker;
+        this.clock = clock;
+        SplittableRandom seeds = new SplittableRandom(seed);
+        for (ClientType type : types) {
+            SplittableRandom random = seeds.split();
+            completed.put(type.name(), 0);
+            threads.add(CompletableFuture.runAsync(
+                    () -> repeat(type, random), task -> new Thread(task, type.name()).start()));
+        }
+    }
+
+    private void repeat(ClientType type, SplittableRandom random) {
+        for (int number = 0; !closing; number++) {
+            String name = type.name() + "-" + number;
+            long beganNanos = clock.nanos();
+            try {
+                type.session().run(name, number);
+                completed.merge(type.name(), 1, Integer::sum);
+            } catch (IOException | RuntimeException e) {
+                checker.onClientError(name, beganNanos, e);
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(2 * type.pauseMs())));
+        }
+    }
+
+    /** Returns how many clients of each kind have succeeded. */
+    Map<String, Integer> completed() {
+        return new TreeMap<>(completed);
+    }
+
+    /** Returns the kinds of which fewer than {@code count} clients have succeeded between two results. */
+    static List<String> behind(Map<String, Integer> earlier, Map<String, Integer> later, int count) {
+        return later.entrySet().stream()
+                .filter(now -> now.getValue() - earlier.getOrDefault(now.getKey(), 0) < count)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        closing = true;
+        threads.forEach(CompletableFuture::join);
+    }
+}
