@@ -84,6 +84,7 @@ final class ConfigReference {
         String scope = key.isClusterWide() ? "all brokers" : perBrokerOnly ? "one broker" : "one or all";
         String description = switch (key) {
             case CORDONED_LOG_DIRS -> "`*` keeps new replicas off the broker";
+            case SAVED_THROTTLED_RATE -> "set by `flotilla brokers --throttle`, to restore the earlier rate";
             case FOLLOWER_REPLICATION_THROTTLED_RATE -> "bytes/s that a broker fetches for all reassignments";
             case REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND -> "bytes/s that a broker copies between directories";
             case NUM_PARTITIONS, DEFAULT_REPLICATION_FACTOR -> "used when a topic is created without it";

@@ -45,7 +45,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
             names = "--metadata-dir",
             required = true,
             paramLabel = "DIR",
-            description = "the node's metadata.log.dir; by default __metadata in the first of its log.dirs")
+            description = "the node's metadata.log.dir; by default __metadata in one of its log.dirs")
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private Path directory;
 

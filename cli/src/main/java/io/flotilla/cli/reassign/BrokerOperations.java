@@ -63,12 +63,13 @@ final class BrokerOperations {
         cordon(broker, true);
         var cordoned = new ClusterAssignments(admin); // includes the topics that were created meanwhile
         plan = cordoned.drain(broker);
+        Runnable restoreThrottle = applyThrottle();
         if (plan.isEmpty()) {
-            removeThrottles();
+            restoreThrottle.run();
             return say("broker " + broker + " has no replicas");
         }
         int status = run(cordoned, plan, Integer.MAX_VALUE);
-        removeThrottles();
+        restoreThrottle.run();
         return throttle == null ? status : Math.max(status, new ReassignmentRun(admin, plan, out).verify(true));
     }
 
@@ -113,7 +114,9 @@ final class BrokerOperations {
         Map<TopicPartition, List<Integer>> plan = cluster.rebalance();
         if (dryRun) {
             return summarize(cluster, plan);
-        } else if (!cluster.ongoing().isEmpty()) {
+        }
+        Runnable restoreThrottle = applyThrottle();
+        if (!cluster.ongoing().isEmpty()) {
             say("waiting for " + cluster.ongoing().size() + " reassignments that are in progress");
             new ReassignmentRun(admin, cluster.ongoing(), out).await();
             cluster = new ClusterAssignments(admin);
@@ -121,15 +124,20 @@ final class BrokerOperations {
         }
         summarize(cluster, plan);
         int status = plan.isEmpty() ? 0 : run(cluster, plan, movesMax);
-        removeThrottles();
+        restoreThrottle.run();
         return status != 0 ? status : restorePreferredLeaders();
     }
 
-    /** Covers every broker with replicas, because an interrupted run may have throttled others than this one. */
-    private void removeThrottles() {
-        if (throttle != null) {
-            new ReassignmentRun(admin, new ClusterAssignments(admin).assigned(), out).removeThrottles();
+    /** Also covers the moves of an interrupted run. Returns what restores the earlier rates. */
+    private Runnable applyThrottle() {
+        if (throttle == null) {
+            return () -> {};
         }
+        var temporary = new TemporaryThrottle(admin, throttle);
+        temporary.apply();
+        say("new replicas fetch at most " + throttle
+                + " bytes/s on each broker; the throttle is removed once all have moved");
+        return temporary::restore;
     }
 
     private int summarize(ClusterAssignments cluster, Map<TopicPartition, List<Integer>> plan) throws IOException {
@@ -154,7 +162,7 @@ final class BrokerOperations {
             throws IOException {
         Map<TopicPartition, List<Integer>> unstarted = new TreeMap<>(plan);
         unstarted.entrySet().removeAll(cluster.ongoing().entrySet());
-        return new ReassignmentRun(admin, plan, out).runToCompletion(unstarted, throttle, movesMax);
+        return new ReassignmentRun(admin, plan, out).runToCompletion(unstarted, movesMax);
     }
 
     private int restorePreferredLeaders() throws InterruptedException {

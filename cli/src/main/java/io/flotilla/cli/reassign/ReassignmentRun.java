@@ -41,7 +41,7 @@ final class ReassignmentRun {
 
     /** Starts the reassignments. Returns 1 if any is rejected. */
     int execute(@Nullable Long throttle) throws JsonProcessingException {
-        prepare(throttle, "--verify removes the throttle");
+        prepare(throttle);
         int rejected = alter(targets);
         out.println("started reassigning " + (targets.size() - rejected) + " of " + targets.size() + " partitions");
         out.flush();
@@ -54,18 +54,12 @@ final class ReassignmentRun {
      *
      * @param unstarted the part of the plan that is not in progress yet
      */
-    int runToCompletion(Map<TopicPartition, List<Integer>> unstarted, @Nullable Long throttle, int movesMax)
-            throws JsonProcessingException {
-        prepare(throttle, "the throttle is removed once all have moved");
+    int runToCompletion(Map<TopicPartition, List<Integer>> unstarted, int movesMax) throws JsonProcessingException {
+        prepare(null);
         return await(new TreeMap<>(unstarted), movesMax);
     }
 
-    /** Removes the throttles of the plan's brokers, except where a replica is still catching up. */
-    void removeThrottles() {
-        removeThrottles(progress());
-    }
-
-    private void prepare(@Nullable Long throttle, String removal) throws JsonProcessingException {
+    private void prepare(@Nullable Long throttle) throws JsonProcessingException {
         Map<TopicPartition, List<Integer>> present =
                 CurrentReplicas.beforeMoves(CurrentReplicas.of(topics()), admin.listPartitionReassignments());
         present.keySet().retainAll(targets.keySet());
@@ -76,7 +70,8 @@ final class ReassignmentRun {
             Set<Integer> brokers = new TreeSet<>(); // every broker that may receive a replica
             targets.values().forEach(brokers::addAll);
             limit(brokers, ConfigChange.set(RATE, Long.toString(throttle)));
-            out.println("new replicas fetch at most " + throttle + " bytes/s on each broker; " + removal);
+            out.println("new replicas fetch at most " + throttle
+                    + " bytes/s on each broker; --verify removes the throttle");
         }
     }
 

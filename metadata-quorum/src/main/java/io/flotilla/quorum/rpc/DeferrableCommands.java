@@ -17,6 +17,7 @@ final class DeferrableCommands {
             TopicConfigKey.SEGMENT_MS.key(),
             TopicConfigKey.SEGMENT_BYTES.key(),
             TopicConfigKey.FILE_DELETE_DELAY_MS.key(),
+            BrokerConfigKey.SAVED_THROTTLED_RATE.key(),
             BrokerConfigKey.CORDONED_LOG_DIRS.key(),
             BrokerConfigKey.FOLLOWER_REPLICATION_THROTTLED_RATE.key(),
             BrokerConfigKey.REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND.key());

@@ -18,6 +18,15 @@ public enum BrokerConfigKey {
                     List.of("", "*")::contains)),
     FOLLOWER_REPLICATION_THROTTLED_RATE(
             "follower.replication.throttled.rate", Long.toString(Long.MAX_VALUE), Scope.ANY, ValidValues.longsFrom(1)),
+    /** Only {@code flotilla brokers --throttle} reads it. */
+    SAVED_THROTTLED_RATE(
+            "follower.replication.throttled.rate.saved",
+            "",
+            Scope.ONE,
+            new ValidValues(
+                    ConfigType.STRING,
+                    "TEMPORARY_RATE:EARLIER_RATE",
+                    value -> value.matches("(\\d{1,19}:\\+?\\d{0,19})?"))),
     REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND(
             "replica.alter.log.dirs.io.max.bytes.per.second",
             Long.toString(Long.MAX_VALUE),
@@ -77,6 +86,7 @@ public enum BrokerConfigKey {
             case MAX_BROKER_PARTITIONS -> FeatureRange.CLUSTER_DEFAULTS;
             case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
                 FeatureRange.BROKER_REMOVAL;
+            case SAVED_THROTTLED_RATE -> 15;
             default -> FeatureRange.OPERATIONS;
         };
     }

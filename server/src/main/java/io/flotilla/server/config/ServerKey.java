@@ -204,7 +204,7 @@ public enum ServerKey {
             "metadata.log.dir",
             "",
             ValueCheck.path(),
-            "directory of the metadata log; defaults to __metadata in the first of log.dirs"),
+            "directory of the metadata log; defaults to __metadata in the one of log.dirs that has it, else the first"),
     METADATA_LOG_FREE_BYTES_MIN(
             "metadata.log.free.bytes.min",
             "268435456",

@@ -78,7 +78,7 @@ public final class LostMajorityRecovery implements AutoCloseable {
         if (meta.isEmpty() || !meta.get().formatted()) {
             throw new StorageRefusedException("There is no metadata log in " + directory + ": " + identity
                     + (meta.isEmpty() ? " does not exist" : " shows that this node never voted")
-                    + ". Specify the node's metadata.log.dir, or __metadata in the first of its log.dirs.");
+                    + ". Specify the node's metadata.log.dir, or __metadata in one of its log.dirs.");
         }
         return new LostMajorityRecovery(directory, DirectoryLock.take(directory), meta.get());
     }

@@ -1,0 +1,77 @@
+package io.flotilla.system.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigEntry;
+import io.flotilla.client.ConfigResource;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.OperationResult;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.InProcessCommand;
+import io.flotilla.testkit.internal.Await;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The throttle of {@code flotilla brokers} applies only while the command's moves run. */
+@Tag("slow")
+class RebalanceThrottleTest {
+    private static final String RATE = "follower.replication.throttled.rate";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    private final InProcessCluster cluster = InProcessCluster.ofBrokers(1, 2);
+
+    @Test
+    @Timeout(120)
+    void secondRunAppliesItsRateAndRestoresTheOperators() throws InterruptedException {
+        try (cluster) {
+            cluster.start(List.of(1)).createTopic(new NewTopic("orders", 2, 1));
+            try (var producer = new Producer(cluster.config(Map.of("compression.type", "none")))) {
+                for (int i = 0; i < 40; i++) {
+                    producer.send(ProducerRecord.of("orders", "key" + i, "x".repeat(200_000)))
+                            .join();
+                }
+            }
+            cluster.startInOrder(2);
+            cluster.awaitReady(2);
+            cluster.admin()
+                    .alterConfigs(Map.of(ConfigResource.broker(2), List.of(ConfigChange.set(RATE, "777"))))
+                    .forEach(OperationResult::orThrow);
+            var first = new Thread(() -> rebalance("100"));
+            first.start();
+            Await.until(
+                    "a move starts",
+                    TIMEOUT,
+                    () -> !cluster.admin().listPartitionReassignments().isEmpty());
+            first.interrupt();
+            first.join();
+            assertThat(dynamicConfigs(2)).contains(RATE + "=100");
+
+            InProcessCommand second = rebalance("100000000");
+
+            assertThat(second.code()).as(second.output()).isZero();
+            Await.until(
+                    "only the operator's rate is left",
+                    TIMEOUT,
+                    () -> dynamicConfigs(1).isEmpty() && dynamicConfigs(2).equals(List.of(RATE + "=777")));
+            cluster.stop(2);
+        }
+    }
+
+    private InProcessCommand rebalance(String rate) {
+        return InProcessCommand.run("brokers", cluster.address(1), "--rebalance", "--throttle", rate);
+    }
+
+    private List<String> dynamicConfigs(int broker) {
+        return cluster.admin().describeConfigs(ConfigResource.broker(broker)).stream()
+                .filter(entry -> entry.source() == ConfigEntry.Source.DYNAMIC_BROKER_CONFIG)
+                .map(entry -> entry.key() + "=" + entry.value())
+                .toList();
+    }
+}
