@@ -86,7 +86,7 @@ public enum BrokerConfigKey {
             case MAX_BROKER_PARTITIONS -> FeatureRange.CLUSTER_DEFAULTS;
             case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
                 FeatureRange.BROKER_REMOVAL;
-            case SAVED_THROTTLED_RATE -> 15;
+            case SAVED_THROTTLED_RATE -> FeatureRange.SAVED_THROTTLE;
             default -> FeatureRange.OPERATIONS;
         };
     }

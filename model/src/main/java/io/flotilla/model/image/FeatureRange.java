@@ -82,6 +82,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a committed offset keeps the retention time that its Kafka client asked for. */
     public static final int OFFSET_RETENTION = 15;
 
+    /** From this level on: a broker config holds the rate that a temporary throttle replaced. */
+    public static final int SAVED_THROTTLE = 15;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");
