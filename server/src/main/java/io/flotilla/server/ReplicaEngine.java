@@ -9,6 +9,7 @@ import io.flotilla.broker.fetcher.ReplicaFetcher;
 import io.flotilla.broker.isr.IsrSettings;
 import io.flotilla.broker.partition.context.PartitionServices;
 import io.flotilla.broker.partition.context.PartitionSettings;
+import io.flotilla.broker.partition.context.RejectedProducers;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
 import io.flotilla.broker.partition.replication.FollowerPartition;
@@ -99,6 +100,7 @@ final class ReplicaEngine {
                 base.image,
                 base.incarnation,
                 new ReplicaSessionIds(),
+                new RejectedProducers.Shared(),
                 base.image,
                 base.traffic.ofPartitions(
                         base.ports.eventInterceptor().apply(new OfflineReplicas(base.incarnation::onLogsLost))),

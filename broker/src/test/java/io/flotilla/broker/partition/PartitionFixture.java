@@ -18,6 +18,7 @@ import io.flotilla.broker.partition.context.PartitionServices;
 import io.flotilla.broker.partition.context.PartitionSettings;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.broker.partition.context.PartitionTopicConfig;
+import io.flotilla.broker.partition.context.RejectedProducers;
 import io.flotilla.broker.partition.context.Validators;
 import io.flotilla.broker.partition.follower.FollowerAssignment;
 import io.flotilla.broker.partition.loop.LoopSettings;
@@ -111,6 +112,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 (broker, epoch) -> true,
                 this,
                 new ReplicaSessionIds(),
+                new RejectedProducers.Shared(),
                 (broker, listener) -> "host" + broker + ":9092",
                 this,
                 readers,

@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /** Batches whose records carry a number each. */
-final class TestBatches {
+public final class TestBatches {
     private TestBatches() {}
 
     static ByteBuffer of(long... values) {
@@ -24,7 +24,7 @@ final class TestBatches {
         return build(new RecordBatchBuilder(Codec.NONE, 64), timestampMs, values);
     }
 
-    static ByteBuffer idempotent(long producerId, int sequence, long... values) {
+    public static ByteBuffer idempotent(long producerId, int sequence, long... values) {
         return build(new RecordBatchBuilder(Codec.NONE, 64).producer(producerId, 0, sequence), values);
     }
 

@@ -22,6 +22,7 @@ import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.context.PartitionListener;
 import io.flotilla.broker.partition.context.PartitionServices;
 import io.flotilla.broker.partition.context.PartitionSettings;
+import io.flotilla.broker.partition.context.RejectedProducers;
 import io.flotilla.broker.partition.context.Validators;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
@@ -131,6 +132,7 @@ final class MovingReplicas {
                     (broker, epoch) -> true,
                     new NoEvents(),
                     new ReplicaSessionIds(),
+                    new RejectedProducers.Shared(),
                     (broker, listener) -> "client" + broker + ":9092",
                     new NoEvents(),
                     new LogReaders(Runnable::run, loop),

@@ -32,6 +32,7 @@ import io.flotilla.broker.partition.context.PartitionServices;
 import io.flotilla.broker.partition.context.PartitionSettings;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.broker.partition.context.PartitionStatus.Role;
+import io.flotilla.broker.partition.context.RejectedProducers;
 import io.flotilla.broker.partition.context.Validators;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
@@ -154,6 +155,7 @@ class ReplicaManagerTest {
                     (broker, epoch) -> true,
                     new NoContacts(),
                     sessions,
+                    new RejectedProducers.Shared(),
                     (broker, listener) -> "client" + broker + ":9092",
                     new NoEvents(),
                     new LogReaders(Runnable::run, loop),

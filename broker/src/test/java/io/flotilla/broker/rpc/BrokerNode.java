@@ -23,6 +23,7 @@ import io.flotilla.broker.partition.context.PartitionListener;
 import io.flotilla.broker.partition.context.PartitionServices;
 import io.flotilla.broker.partition.context.PartitionSettings;
 import io.flotilla.broker.partition.context.PartitionTopicConfig;
+import io.flotilla.broker.partition.context.RejectedProducers;
 import io.flotilla.broker.partition.context.Validators;
 import io.flotilla.broker.partition.loop.LoopSettings;
 import io.flotilla.broker.partition.loop.PartitionLoop;
@@ -125,6 +126,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 (broker, brokerEpoch) -> cluster.isCurrent(broker, brokerEpoch),
                 this,
                 new ReplicaSessionIds(),
+                new RejectedProducers.Shared(),
                 (broker, listener) -> "client" + broker + ":9092",
                 this,
                 logReaders,
@@ -143,16 +145,15 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 new PartitionTopicConfig(durability, MESSAGE_BYTES_MAX));
         this.copies = new ScrubVerifier(id, new GrpcPeerClient(channels, clock), cluster::image, this::local);
         ReplicaAdmission admission = new ReplicaAdmission(cluster::image, () -> epoch);
-        StreamLimits settings = StreamLimits.defaults();
         this.deathProbe = new GrpcFailureProbe(BrokerNode::channel, cluster::image, controlLoop, PROBE_MS);
-        this.streams = new ReplicaStreams(admission, this::probe, controlLoop, clock, settings);
+        this.streams = new ReplicaStreams(admission, this::probe, controlLoop, clock, StreamLimits.defaults());
         DataPath path = new DataPath(
                 new MetadataPartitionResolver(
                         id, cluster::image, this::local, (broker, listener) -> "client" + broker + ":9092"),
                 new PartitionLookup.Ports(controlLoop, () -> CompletableFuture.completedFuture(0L)),
                 clock,
                 logReaders,
-                settings,
+                StreamLimits.defaults(),
                 "CLIENT");
         this.server = ListenerOptions.configure(
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),

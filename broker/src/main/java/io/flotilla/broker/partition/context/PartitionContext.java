@@ -63,7 +63,7 @@ public final class PartitionContext {
         this.executor = executor;
         this.guarded = guarded;
         this.errors = new PartitionErrors(id, services.endpoints(), services.brokerId());
-        this.rejectedProducers = new RejectedProducers();
+        this.rejectedProducers = new RejectedProducers(id, services.rejectedProducers());
         this.corruptionCheck = corruptionCheck;
         this.topicConfig = topicConfig;
         log.configure(topicConfig.log());

@@ -27,6 +27,7 @@ public record PartitionServices(
         Eligibility eligibility,
         LastContactTimes contacts,
         ReplicaSessionIds sessions,
+        RejectedProducers.Shared rejectedProducers,
         BrokerEndpoints endpoints,
         PartitionListener listener,
         LogReaders readers,

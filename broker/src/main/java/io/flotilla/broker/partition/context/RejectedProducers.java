@@ -1,22 +1,47 @@
 package io.flotilla.broker.partition.context;
 
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
-import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.LinkedHashSet;
+import java.util.Set;
 
 /**
  * The producers that had a batch rejected by this replica, in any role. A new producer's following batches then fail as
- * out of order rather than as from an unknown producer (R20). Thread-safe. Bounded: the smallest ids, usually the
- * oldest, are evicted first, which only changes the error code.
+ * out of order rather than as from an unknown producer (R20). Thread-safe.
  */
 public final class RejectedProducers {
-    private static final int PRODUCERS_MAX = 1_024;
+    private final PartitionId partition;
+    private final Shared shared;
 
-    private final ConcurrentSkipListSet<Long> ids = new ConcurrentSkipListSet<>();
-    private final AtomicInteger size = new AtomicInteger();
+    /** The rejections of all replicas of a broker. The oldest is evicted first, which only changes an error code. */
+    public static final class Shared {
+        /** About 1.5 MiB. */
+        static final int ENTRIES_MAX = 16_384;
+
+        private final Set<Entry> entries = new LinkedHashSet<>();
+
+        private synchronized void add(Entry entry) {
+            entries.remove(entry);
+            entries.add(entry);
+            if (entries.size() > ENTRIES_MAX) {
+                entries.remove(entries.iterator().next());
+            }
+        }
+
+        private synchronized boolean contains(Entry entry) {
+            return entries.contains(entry);
+        }
+    }
+
+    private record Entry(PartitionId partition, long producerId) {}
+
+    RejectedProducers(PartitionId partition, Shared shared) {
+        this.partition = partition;
+        this.shared = shared;
+    }
 
     /** Records the producer of these batches, unless they are malformed. */
     public void add(ByteBuffer batches) {
@@ -25,13 +50,12 @@ public final class RejectedProducers {
             return;
         }
         long id = BatchView.at(batches, position).producerId();
-        if (id != BatchLayout.NO_PRODUCER_ID && ids.add(id) && size.incrementAndGet() > PRODUCERS_MAX) {
-            ids.pollFirst();
-            size.decrementAndGet();
+        if (id != BatchLayout.NO_PRODUCER_ID) {
+            shared.add(new Entry(partition, id));
         }
     }
 
     public boolean contains(long producerId) {
-        return ids.contains(producerId);
+        return shared.contains(new Entry(partition, producerId));
     }
 }
