@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +32,12 @@ public final class ProducerStateBudget {
     private static final long EVICTION_INTERVAL_MS = 500;
     private static final long EXPIRY_INTERVAL_MS = 60_000;
     private static final long WARNING_INTERVAL_MS = 10_000;
+
+    private static final Pattern HEX_ID = Pattern.compile("\\p{XDigit}{8}");
+    /** Has more capitals than a name. It can start with a word by chance. */
+    private static final Pattern BASE64_ID = Pattern.compile("(?=[\\w+/-]{20})(?:[^A-Z]*+[A-Z]){4}");
+
+    private static final Pattern WORD = Pattern.compile("(\\p{L}{2,}+)\\d*+(?!\\p{L})");
 
     /** The values of {@code producer.state.max.bytes}, {@code .min.idle.ms} and {@code producer.id.expiration.ms}. */
     public record Settings(long bytesMax, long idleMinMs, long expirationMs) {}
@@ -142,18 +149,20 @@ public final class ProducerStateBudget {
         return owner == null ? free >= OWNER_BYTES : owner.bytes.get() <= HELD_PER_FREE_MAX * free;
     }
 
-    /** Anonymous clients are told apart by the letters of their client ids, since libraries number their instances. */
     private static String ownerName(CallContext caller) {
-        if (!caller.principal().equals(CallContext.ANONYMOUS)) {
-            return caller.principal();
+        return caller.principal().equals(CallContext.ANONYMOUS)
+                ? "anonymous with a client.id like '" + applicationOf(caller.clientId()) + "'"
+                : caller.principal();
+    }
+
+    /** Keeps only the first word, since the rest often differs for each instance of an application. */
+    private static String applicationOf(String clientId) {
+        if (clientId.isEmpty()) {
+            return "";
         }
-        var name = new StringBuilder("anonymous with a client.id like '");
-        caller.clientId()
-                .chars()
-                .limit(CLIENT_ID_CHARS_MAX)
-                .filter(c -> Character.isLetter(c) || c == '-')
-                .forEach(name::appendCodePoint);
-        return name.append('\'').toString();
+        String start = HEX_ID.split(clientId.substring(0, Math.min(clientId.length(), CLIENT_ID_CHARS_MAX)), 2)[0];
+        var word = WORD.matcher(start);
+        return word.lookingAt() && !BASE64_ID.matcher(start).lookingAt() ? word.group(1) + "*" : "*";
     }
 
     void onRejected(CallContext caller, String reason, long nowMs) {

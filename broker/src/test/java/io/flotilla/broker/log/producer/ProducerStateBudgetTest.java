@@ -11,7 +11,10 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import java.nio.ByteBuffer;
+import java.util.Base64;
 import java.util.List;
+import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -90,6 +93,25 @@ class ProducerStateBudgetTest {
         assertThat(produce(caller(CallContext.ANONYMOUS, "job-2"), first(rejected)))
                 .isFalse();
         assertThat(produce(caller(CallContext.ANONYMOUS, "shop"), first(rejected)))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"app-%1$s", "app%1$s", "%1$s", "%1$S-app", "app-%2$s", "app%2$s", "%2$s", "app-%2$.5s"})
+    void randomClientIdsDoNotUseUpTheRoomOfOtherApplications(String format) {
+        var random = new Random(1);
+        var bytes = new byte[16];
+        for (long i = 0; i < 12_000; i++) {
+            random.nextBytes(bytes);
+            String clientId = format.formatted(
+                    UUID.nameUUIDFromBytes(bytes),
+                    Base64.getUrlEncoder().withoutPadding().encodeToString(bytes));
+            long id = i < 2_000 ? i * LOGS : 100_000 + i; // fills one log, then the broker
+            produce(caller(CallContext.ANONYMOUS, clientId), first(id));
+        }
+
+        assertThat(budget.rejections()).isPositive();
+        assertThat(produce(caller(CallContext.ANONYMOUS, "shop-" + new UUID(1, 1)), first(1_000_000)))
                 .isTrue();
     }
 
