@@ -5,6 +5,7 @@ import static io.flotilla.broker.log.TransactionalBatches.marker;
 import static io.flotilla.broker.log.TransactionalBatches.readCommitted;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.log.RestartableLog;
 import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.partition.request.AppendResult;
 import io.flotilla.broker.partition.request.FetchParams;
@@ -84,6 +85,21 @@ class LeaderTransactionsTest {
 
         assertThat(produced.outcome()).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(leader.log().producers().openTransactions()).isEmpty();
+    }
+
+    @Test
+    void overtakenBatchIsRejectedAlsoAfterItsProducerWasEvicted() {
+        var produced = leader.produceTransactional(data(PRODUCER, 0, 0, "k=1"));
+        leader.writeMarker(marker(PRODUCER, 0, false));
+        for (int i = 1; i <= RestartableLog.PRODUCERS_MAX; i++) {
+            leader.writeMarker(marker(PRODUCER + i, 0, false));
+            replicate();
+        }
+        assertThat(leader.log().producers().entry(PRODUCER)).isNull();
+        confirm(1);
+
+        assertThat(leader.log().producers().openTransactions()).isEmpty();
+        assertThat(produced.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     }
 
     @Test

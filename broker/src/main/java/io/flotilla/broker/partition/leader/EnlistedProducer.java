@@ -21,6 +21,8 @@ final class EnlistedProducer {
     final Deque<Append> held = new ArrayDeque<>(1);
     /** The transaction's number; 0 until the coordinator permits writes. */
     long number;
+    /** The highest number of a marker since the enlistment. The log forgets it when it evicts the producer. */
+    long markerNumber;
     /** When to ask the coordinator about the previous epoch's transaction, if that is still open. */
     long resolveAtNanos;
 

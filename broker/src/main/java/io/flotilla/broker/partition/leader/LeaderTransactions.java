@@ -134,7 +134,7 @@ final class LeaderTransactions {
             return;
         }
         ProducerStateEntry entry = context.log().producers().entry(state.producer.id());
-        if (entry != null && state.number <= entry.markerNumber()) {
+        if (state.number <= Math.max(state.markerNumber, entry == null ? 0 : entry.markerNumber())) {
             var ended =
                     FlotillaError.notApplied(ErrorCode.CONCURRENT_TRANSACTIONS, "the transaction has ended meanwhile");
             fail(state, context.errors().notEnlisted(ended));
@@ -176,13 +176,14 @@ final class LeaderTransactions {
 
     /** The markers to append for the coordinator's marker; none if the log already has its effect. */
     List<TransactionMarker> onMarker(TransactionMarker marker) {
-        enlisted.subMap(
+        var states = enlisted.subMap(
                         new ProducerIdAndEpoch(marker.producerId(), 0),
                         true,
                         new ProducerIdAndEpoch(marker.producerId(), marker.transactionEpoch()),
                         true)
-                .values()
-                .removeIf(state -> state.number != 0 && state.number <= marker.number() && state.held.isEmpty());
+                .values();
+        states.forEach(state -> state.markerNumber = Math.max(state.markerNumber, marker.number()));
+        states.removeIf(state -> state.number != 0 && state.number <= marker.number() && state.held.isEmpty());
         ProducerStateEntry entry = context.log().producers().entry(marker.producerId());
         if (entry != null && marker.number() <= entry.markerNumber()) {
             return List.of();
