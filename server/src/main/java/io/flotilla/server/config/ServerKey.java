@@ -381,7 +381,7 @@ public enum ServerKey {
             "heap for the producer state of all replicas, raised to at least 64 KiB; 0 means 1/8 of the heap"),
     PRODUCER_STATE_MIN_IDLE_MS(
             "producer.state.min.idle.ms",
-            "60000",
+            "180000",
             ValueCheck.between(0, Integer.MAX_VALUE),
             "when producer state is full, a leader rejects new producers rather than evict one that has been idle "
                     + "for less than this"),

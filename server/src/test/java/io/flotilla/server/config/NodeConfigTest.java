@@ -32,6 +32,11 @@ class NodeConfigTest {
     }
 
     @Test
+    void fullProducerStateKeepsAProducerBeyondTheDefaultDeliveryTimeout() throws ConfigException {
+        assertThat(config(Map.of()).storage().memory().producers().idleMinMs()).isGreaterThan(120_000);
+    }
+
+    @Test
     void httpListenerDefaultsToTheInternalPortPlusTwo() throws ConfigException {
         assertThat(config(Map.of()).listeners().http()).contains(new Endpoint("127.0.0.1", 9095));
         String listeners = "CLIENT://0.0.0.0:9102,INTERNAL://0.0.0.0:9103";

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public record ProducerLimits(
         int max, long idleMinMs, @Nullable ProducerStateBudget budget) {
     /** The most producers that any budget allows in one log. Their snapshot takes 5 MB. */
-    public static final ProducerLimits DEFAULT = new ProducerLimits(50_000, 60_000);
+    public static final ProducerLimits DEFAULT = new ProducerLimits(50_000, 180_000);
 
     public ProducerLimits {
         if (max < 1 || idleMinMs < 0) {
