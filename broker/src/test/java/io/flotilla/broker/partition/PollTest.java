@@ -55,6 +55,19 @@ class PollTest implements FetchApi.PollCallback {
     }
 
     @Test
+    void theLoopLeavesAColdReadToThePollerUnlessItsReadHasFailed() {
+        leader.produce(Acks.ALL, 1);
+        leader.after(61_000);
+        poll(true);
+        leader.settle();
+        assertThat(events).containsExactly("readable up to 1");
+
+        poll(true, true);
+        leader.settle();
+        assertThat(events).containsExactly("readable up to 1", "at 1");
+    }
+
+    @Test
     void theLoopRejectsAPollAtTheEndOfAnIsolatedLeadersLog() {
         leader.leadsWith(EPOCH + 1, 1, 2, 1, 2).after(10_000);
         image = image(1, EPOCH + 1);
@@ -64,12 +77,16 @@ class PollTest implements FetchApi.PollCallback {
     }
 
     private void poll(boolean onLoop) {
+        poll(onLoop, false);
+    }
+
+    private void poll(boolean onLoop, boolean readFailed) {
         var partitions = new MetadataPartitionResolver(
                 1, () -> image, id -> Optional.of(leader.partition), (id, listener) -> "");
         var path = new DataPath(partitions, null, leader.clock, leader.readers, StreamLimits.defaults(), "CLIENT");
         var topic = new TopicReference("orders", Optional.empty());
         var caller = new CallContext(CallContext.ANONYMOUS, "", "", "CLIENT", Long.MAX_VALUE, "");
-        var params = new PollParams(topic, 0, Partition.ANY_EPOCH, 0, 1 << 20, onLoop, false, "");
+        var params = new PollParams(topic, 0, Partition.ANY_EPOCH, 0, 1 << 20, onLoop, readFailed, false, "");
         new FetchApi(path).poll(params, caller, leader.clock.nanos(), watch, this);
     }
 

@@ -64,7 +64,7 @@ final class FetchedPartition {
     }
 
     /** Clears the last result, and returns the parameters for the next poll. */
-    PollParams poll(int shareBytes, boolean onLoop) {
+    PollParams poll(int shareBytes, boolean onLoop, boolean readFailed) {
         StoredRecords.release(response.setErrorCode(Errors.NONE.code()).setPreferredReadReplica(-1));
         int maxBytes = (int) Math.min((long) bytesMax + FRAMING_BYTES, shareBytes);
         return new PollParams(
@@ -74,6 +74,7 @@ final class FetchedPartition {
                 fetchOffset,
                 maxBytes,
                 onLoop,
+                readFailed,
                 readCommitted,
                 rack);
     }

@@ -17,7 +17,9 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.QuotaKey;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -77,8 +79,8 @@ final class PendingFetch {
     /** Whether the current step runs on a reader, where it may take long. */
     private boolean onReader;
 
-    /** Reading a {@link CommittedLog} directly has failed, so the next poll goes through the partition loops. */
-    private boolean readFailed;
+    /** Reading their {@link CommittedLog} directly has failed, so their loops read them until a round completes. */
+    private final Set<FetchedPartition> readFailed = new HashSet<>();
 
     /** The available bytes on disk minus those of the response that count toward min_bytes, as of the last read. */
     private long framingBytes;
@@ -149,8 +151,7 @@ final class PendingFetch {
         }
         session.revalidate(context.image().revision(), context.authorizer().aclsFor(caller.principal()), caller.host());
         var round = new Round(bytesMax, partitionBytesMax);
-        boolean onLoop = mayBeIsolated || readFailed;
-        readFailed = false;
+        boolean onLoop = mayBeIsolated || !readFailed.isEmpty();
         long nowNanos = context.nowNanos();
         int sliceBytesMax = isCapped(bytesMax) ? partitionBytesMax : bytesMax + FetchedPartition.FRAMING_BYTES;
         partitions.clear();
@@ -163,7 +164,12 @@ final class PendingFetch {
             partitions.add(partition);
             if (!wanted.idle) {
                 Poll poll = round.add(partition);
-                api.poll(partition.poll(sliceBytesMax, onLoop), caller, nowNanos, wanted.watch, poll);
+                api.poll(
+                        partition.poll(sliceBytesMax, onLoop, readFailed.contains(partition)),
+                        caller,
+                        nowNanos,
+                        wanted.watch,
+                        poll);
             }
         }
         round.onSubmitted();
@@ -456,7 +462,7 @@ final class PendingFetch {
                 } else {
                     FetchResult fetched = log.read(params);
                     if (fetched == null) {
-                        onReadFailed();
+                        onReadFailed(i);
                         return;
                     }
                     poll.partition.onResult(fetched);
@@ -477,12 +483,13 @@ final class PendingFetch {
                     firstLoaded = firstLoaded == null ? slice : firstLoaded;
                     bytesLeft = remainingWaitMs() < -DISK_WAIT_MS_MAX ? 0 : bytesLeft - slice.length();
                 }
-                continueOn(readers.cached(), slice == null ? this::onReadFailed : () -> openSlices(index + 1));
+                continueOn(readers.cached(), slice == null ? () -> onReadFailed(index) : () -> openSlices(index + 1));
             });
         }
 
         /** While the last slices of a large response waited for the disk, the first may have been evicted again. */
         private void onOpened() {
+            readFailed.clear();
             LogReaders readers = context.data().readers();
             if (firstLoaded == null || readers.isCached(firstLoaded)) {
                 onPolled(bytesMax, partitionBytesMax);
@@ -491,9 +498,9 @@ final class PendingFetch {
             }
         }
 
-        private void onReadFailed() {
+        private void onReadFailed(int index) {
             release();
-            readFailed = true;
+            readFailed.add(polls.get(index).partition);
             poll();
         }
     }

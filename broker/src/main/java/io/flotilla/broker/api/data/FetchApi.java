@@ -8,6 +8,7 @@ import io.flotilla.broker.partition.request.Cancellation;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.FetchParams;
 import io.flotilla.broker.partition.request.FetchResult;
+import io.flotilla.broker.partition.request.ReadingCallback;
 import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -47,10 +48,7 @@ public final class FetchApi {
     }
 
     /** Receives one call for each poll, and must close the records. */
-    public interface PollCallback extends ResultCallback<FetchResult> {
-        /** Records are available. {@link CommittedLog#isCached} says how to read them. */
-        void onReadable(CommittedLog log, FetchParams params);
-    }
+    public interface PollCallback extends ReadingCallback {}
 
     public FetchApi(DataPath path) {
         this.path = path;
@@ -100,11 +98,7 @@ public final class FetchApi {
         ResultCallback<Partition> found = ResultCallback.of(
                 partition -> {
                     watch.start(partition.publisher());
-                    poll(
-                            partition,
-                            selectReplica(partition, params, poll.rack(), caller, nowNanos),
-                            poll.onLoop(),
-                            callback);
+                    poll(partition, selectReplica(partition, params, poll.rack(), caller, nowNanos), poll, callback);
                 },
                 callback::onFailure);
         try {
@@ -142,9 +136,11 @@ public final class FetchApi {
         };
     }
 
-    private void poll(Partition partition, FetchParams params, boolean onLoop, PollCallback callback) {
-        CommittedLog log = onLoop ? null : publishedLog(partition, params);
-        if (log == null || !log.covers(params) || !isLatestEpoch(partition, log)) {
+    private void poll(Partition partition, FetchParams params, PollParams poll, PollCallback callback) {
+        CommittedLog log = poll.onLoop() ? null : publishedLog(partition, params);
+        if (poll.readFailed()) {
+            partition.fetch(params, ResultCallback.of(callback::onResult, callback::onFailure));
+        } else if (log == null || !log.covers(params) || !isLatestEpoch(partition, log)) {
             partition.fetch(params, callback);
         } else if (params.offset() < log.readableEnd(params.readCommitted())) {
             callback.onReadable(log, params);

@@ -9,6 +9,7 @@ import io.flotilla.broker.api.TopicReference;
  * @param offset the fetch offset, at least 0
  * @param maxBytes size limit of the result; the first batch is returned even if it is larger
  * @param onLoop whether to run the fetch on the partition's loop, which alone detects an isolated leader (R13)
+ * @param readFailed whether the caller's own read has failed, so that the partition must read and handle the failure
  * @param readCommitted see {@link io.flotilla.broker.partition.request.FetchParams}
  * @param rack the consumer's client.rack; empty if it has none
  */
@@ -19,5 +20,6 @@ public record PollParams(
         long offset,
         int maxBytes,
         boolean onLoop,
+        boolean readFailed,
         boolean readCommitted,
         String rack) {}

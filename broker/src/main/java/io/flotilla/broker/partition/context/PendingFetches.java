@@ -4,6 +4,7 @@ import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.partition.request.DelayedFetch;
 import io.flotilla.broker.partition.request.FetchParams;
+import io.flotilla.broker.partition.request.ReadingCallback;
 import io.flotilla.model.error.FlotillaError;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -96,6 +97,10 @@ public final class PendingFetches {
             return false;
         }
         if (!log.isCached(params, context.services().readers())) {
+            if (fetch.callback() instanceof ReadingCallback reader) {
+                reader.onReadable(log, params);
+                return true;
+            }
             reads.put(
                     fetch,
                     DiskRead.start(
