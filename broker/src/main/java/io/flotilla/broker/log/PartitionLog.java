@@ -198,6 +198,11 @@ public final class PartitionLog {
         return durable.end();
     }
 
+    /** Evicts the indexes of idle segments. Any thread, about once a second. */
+    public void dropIdleIndexes(long nowNanos) {
+        view().dropIdleIndexes(nowNanos, indexFiles.pendingFrom());
+    }
+
     /** No flush will write an index file for a rolled segment below this offset. Any thread. */
     long indexFilesEnd() {
         return Math.min(durable.end(), indexFiles.pendingFrom());

@@ -45,8 +45,8 @@ class LogGrowthTest {
             double appendUs = grow((long) mib << 20);
             double readUs = median(this::read);
             double lookupUs = median(this::lookUpTimestamp);
-            log.view().dropIdleIndexes(0);
-            log.view().dropIdleIndexes(LogSegment.IDLE_NANOS);
+            log.dropIdleIndexes(0);
+            log.dropIdleIndexes(LogSegment.IDLE_NANOS);
             long held = log.view().segmentsBelow(Long.MAX_VALUE).stream()
                     .filter(LogSegment::hasIndexInMemory)
                     .count();

@@ -420,7 +420,7 @@ public final class LogDirectory {
         for (var log : open.values()) {
             log.pendingDeletion().delete(nowNanos, !space.acceptsLeaderAppends());
             log.compaction().release(nowNanos);
-            log.view().dropIdleIndexes(nowNanos);
+            log.dropIdleIndexes(nowNanos);
             IndexRepair.repairKnown(log);
         }
     }

@@ -270,10 +270,12 @@ public final class LogView {
                 segment, start, (int) end - start, baseOffset, nextOffset, i == segments.length - 1, current);
     }
 
-    /** Evicts the indexes of idle segments. Any thread, about once a second. */
-    public void dropIdleIndexes(long nowNanos) {
+    /** Evicts the indexes of idle segments below the offset, from which index files can be stale. Any thread. */
+    public void dropIdleIndexes(long nowNanos, long pendingFrom) {
         for (int i = 0; i + 1 < segments.length; i++) {
-            segments[i].dropIdleIndex(nowNanos);
+            if (segments[i].baseOffset() < pendingFrom) {
+                segments[i].dropIdleIndex(nowNanos);
+            }
             segments[i].verified().dropExpired(nowNanos);
             if (!segments[i].hasIndexInMemory()) {
                 segments[i].loadedRanges().clear();

@@ -38,7 +38,7 @@ class IdleIndexTest {
     /** Advances by the idle timeout, and drops idle indexes. */
     private void pass() {
         nowNanos += LogSegment.IDLE_NANOS;
-        world.log.view().dropIdleIndexes(nowNanos);
+        world.log.dropIdleIndexes(nowNanos);
     }
 
     @Test
@@ -65,7 +65,7 @@ class IdleIndexTest {
         world.sync();
         for (int second = 0; second < 59; second++) {
             nowNanos += LogSegment.IDLE_NANOS / 60;
-            world.log.view().dropIdleIndexes(nowNanos);
+            world.log.dropIdleIndexes(nowNanos);
         }
         assertThat(inMemory()).hasSizeGreaterThan(3);
     }
@@ -103,6 +103,28 @@ class IdleIndexTest {
         pass();
         pass();
         assertThat(inMemory()).hasSizeGreaterThan(3);
+    }
+
+    @Test
+    void indexFileOfAnEarlierShutdownDoesNotCountForASegmentThatHasGrown() {
+        LogSegment active;
+        do {
+            world.append(0, Batches.at(1, 1));
+            world.log.flushForShutdown();
+            active = world.log.view().segment(world.log.view().segmentCount() - 1);
+            world.log.close();
+            world.open(world.disk);
+            assertThat(world.log.logEnd()).isLessThan(1_000);
+        } while (!world.disk.exists(active.indexPath()));
+        fill();
+        pass();
+        pass();
+        assertThat(inMemory()).contains(active.baseOffset());
+
+        world.sync();
+        pass();
+        pass();
+        assertThat(inMemory()).isEmpty();
     }
 
     @Test

@@ -52,7 +52,7 @@ class IndexBudgetTest {
             world.append(0, Batches.at(1 + i));
         }
         world.sync();
-        world.log.view().dropIdleIndexes(0);
+        world.log.dropIdleIndexes(0);
         readAll(world, budget);
 
         world.log.truncateTo(2_000);
@@ -76,7 +76,7 @@ class IndexBudgetTest {
             TransactionalBatches.end(world.log, 1, epoch == 3_000);
             if (epoch % 100 == 0) {
                 world.sync();
-                world.log.view().dropIdleIndexes(0);
+                world.log.dropIdleIndexes(0);
                 assertThat(heapBytes(segments(world))).isLessThanOrEqualTo(budget.limitBytes());
             }
         }
