@@ -4,10 +4,11 @@ import java.util.Locale;
 
 /** What a node must not accumulate. */
 public enum Resource {
-    /** KiB that are live after a full collection. */
-    HEAP(2_048),
+    /** KiB that are live after a full collection. Buffers that are allocated on first use add steps of 2 MiB. */
+    HEAP(3_072),
     DESCRIPTORS(10),
-    THREADS(4),
+    /** Cached pools add and drop a few. */
+    THREADS(8),
     /** Files and directories on the node's disk. */
     FILES(25);
 

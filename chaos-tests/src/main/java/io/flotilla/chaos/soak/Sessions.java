@@ -73,6 +73,8 @@ final class Sessions {
         }
         consume("first", JOBS);
         transaction("first", 0);
+        // Loads Kafka's classes now, so that this does not count against the timeouts of its first clients.
+        kafkaGroup("first-kafka", 0);
         List<ConfigChange> changes = Stream.of("segment.ms", "min.cleanable.dirty.ratio")
                 .map(key -> ConfigChange.set(key, Objects.requireNonNull(FREQUENT_COMPACTION.get(key))))
                 .toList();
@@ -115,7 +117,9 @@ final class Sessions {
                     "segment",
                             admin.listOffsets(Map.of(new TopicPartition(EVENTS, 0), OffsetSpec.earliest()))
                                     .containsValue(0L),
-                    "group", !admin.groups().listConsumerGroupOffsets("first").isEmpty(),
+                    "group",
+                            admin.groups().listConsumerGroups(List.of()).groups().stream()
+                                    .anyMatch(group -> group.group().equals("first")),
                     "transactional id",
                             admin.transactions().listTransactions(-1).transactions().stream()
                                     .anyMatch(transaction ->

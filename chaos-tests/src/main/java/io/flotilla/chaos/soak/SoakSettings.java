@@ -37,8 +37,8 @@ public record SoakSettings(
         return Duration.ofSeconds(Math.max(60, ageing().toSeconds() / 4));
     }
 
-    /** Returns the time per leaked unit at which a resource grows by three times its tolerance. */
+    /** Returns the time per leaked unit at which a resource grows by twice its tolerance. */
     Duration leakInterval(Resource resource) {
-        return ageing().minus(warmUp()).dividedBy(3).dividedBy(3 * resource.tolerance());
+        return ageing().minus(warmUp()).dividedBy(3).dividedBy(2 * resource.tolerance());
     }
 }
