@@ -25,6 +25,7 @@ public final class LogReaders {
 
     private final Executor cached;
     private final Executor threads;
+    private final Executor replication;
     private final Clock clock;
     private final long nanosPerByte;
     private final AtomicLong bytesCached = new AtomicLong();
@@ -38,6 +39,15 @@ public final class LogReaders {
      * @param cacheBytes see {@link #CACHE_BYTES}
      */
     public LogReaders(Executor cached, Executor threads, Clock clock, long cacheBytes) {
+        this(cached, threads, threads, clock, cacheBytes);
+    }
+
+    /**
+     * @param replication see {@link #replication}; separate for a simulated disk, whose latency delays all of
+     *     {@code threads}
+     */
+    public LogReaders(Executor cached, Executor threads, Executor replication, Clock clock, long cacheBytes) {
+        this.replication = replication;
         this.cached = cached;
         this.threads = threads;
         this.clock = clock;
@@ -56,7 +66,7 @@ public final class LogReaders {
 
     /** Starts a task without queueing it. Only for replica streams, which run one task per follower at a time. */
     public Executor replication() {
-        return threads;
+        return replication;
     }
 
     /** A new queue, for blocking work that no consumer or follower must wait for. */

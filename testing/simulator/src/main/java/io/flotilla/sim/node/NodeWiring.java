@@ -247,6 +247,7 @@ public final class NodeWiring {
                 new LogReaders(
                         new TaskThread(process),
                         new TaskThread(process, process.delays()::syncNanos),
+                        /* replication= */ new TaskThread(process),
                         process.clock(),
                         64 << 10),
                 /* logFiles= */ new TaskThread(process, process.delays()::syncNanos),
