@@ -229,13 +229,10 @@ public final class Broker {
 
     /** Empty until the image has this incarnation's registration, because an earlier image may be stale. */
     private Optional<MetadataImage> currentImage() {
-        return Optional.of(applied.image())
-                .filter(image -> base.image
-                        .get() // which is updated later
-                        .brokers()
-                        .broker(base.config.nodeId())
-                        .filter(own -> own.incarnation().equals(base.ports.incarnation()))
-                        .isPresent());
+        return image().brokers()
+                .broker(base.config.nodeId())
+                .filter(own -> own.incarnation().equals(base.ports.incarnation()))
+                .map(own -> applied.image()); // updated first and read last, so it is at least as recent
     }
 
     private int controllerId() {
