@@ -67,11 +67,14 @@ public final class VotersFile {
         }
     }
 
-    /** Blocks only if the voters have changed, or an earlier write has failed. The directories must be locked. */
+    /** Blocks only if the voters have changed, or a directory still lacks them. The directories must be locked. */
     public synchronized void write(Map<Integer, Optional<Endpoint>> voters) {
         for (Path file : files) {
             if (voters.isEmpty() || voters.equals(written.get(file))) {
                 continue;
+            }
+            if (!Files.exists(file.resolveSibling("meta.properties"))) {
+                continue; // not formatted, such as a disk that was mounted after the start
             }
             try {
                 if (!isConfigured(voters) || Files.exists(file)) {
