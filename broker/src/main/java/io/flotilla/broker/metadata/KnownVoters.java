@@ -64,6 +64,14 @@ public final class KnownVoters {
         return complete ? localFirst(listeners()).toList() : withBootstrap();
     }
 
+    /**
+     * Whether it is a configuration error if this node belongs to another cluster. A learned or retired address may
+     * have been reused.
+     */
+    public boolean mustBeOfThisCluster(Endpoint node) {
+        return bootstrap.contains(node) && candidates().contains(node);
+    }
+
     /** The nodes to ask for metadata once none of the {@link #candidates} responds. */
     synchronized List<Endpoint> withBootstrap() {
         return Stream.concat(localFirst(Stream.concat(listeners(), bootstrap.stream())), Stream.ofNullable(local))

@@ -183,7 +183,7 @@ public final class MetadataFollower {
             return;
         }
         if (reason.code() == ErrorCode.INCONSISTENT_CLUSTER_ID
-                && settings.voters().candidates().contains(followed)) {
+                && settings.voters().mustBeOfThisCluster(followed)) {
             report.cancel();
             disconnect();
             events.onRefused(reason);

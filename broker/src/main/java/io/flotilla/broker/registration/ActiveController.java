@@ -31,6 +31,10 @@ public final class ActiveController {
         return current;
     }
 
+    boolean mustBeOfThisCluster(Endpoint node) {
+        return voters.mustBeOfThisCluster(node);
+    }
+
     /** Takes a hint from the metadata feed or from a NOT_CONTROLLER error. */
     public synchronized void isAt(Endpoint hint) {
         current = hint;

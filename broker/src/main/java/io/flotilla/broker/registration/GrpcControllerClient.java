@@ -122,8 +122,10 @@ public final class GrpcControllerClient implements ControllerClient {
                             runOrFail(future, node, () -> {
                                 P response =
                                         Objects.requireNonNull(message, "the request completed without a response");
-                                Optional<FlotillaError> error =
-                                        rejection.apply(response).map(Errors::ofMessage);
+                                Optional<FlotillaError> error = rejection
+                                        .apply(response)
+                                        .map(Errors::ofMessage)
+                                        .map(cause -> retriableIfReused(node, cause));
                                 if (error.isPresent()) {
                                     updateActiveController(node, error.get());
                                     future.completeExceptionally(error.get().exception());
@@ -196,9 +198,17 @@ public final class GrpcControllerClient implements ControllerClient {
 
     private FlotillaError failed(Endpoint node, ManagedChannel channel, Throwable failure) {
         channels.failed(node, channel, failure);
-        FlotillaError error = StatusErrors.ofFailure(failure);
+        FlotillaError error = retriableIfReused(node, StatusErrors.ofFailure(failure));
         updateActiveController(node, error);
         return error;
+    }
+
+    /** Another cluster at a former voter's address is only one more node that is not the controller. */
+    private FlotillaError retriableIfReused(Endpoint node, FlotillaError error) {
+        return error.code() == ErrorCode.INCONSISTENT_CLUSTER_ID && !active.mustBeOfThisCluster(node)
+                ? FlotillaError.notApplied(
+                        ErrorCode.NOT_CONTROLLER, node + " belongs to another cluster: " + error.message())
+                : error;
     }
 
     private void updateActiveController(Endpoint node, FlotillaError error) {

@@ -349,6 +349,20 @@ class MetadataFollowerTest {
     }
 
     @Test
+    void storedVoterOfAnotherClusterGivesWayToTheBootstrapServers() {
+        follow();
+        voters.load(Map.of(9, Optional.of(node(9))));
+
+        for (FlotillaError error : List.of(BROKEN, FlotillaError.notApplied(ErrorCode.INCONSISTENT_CLUSTER_ID, "c2"))) {
+            feed.latest().breaks(error);
+            loop.pass(500);
+        }
+
+        assertThat(refusals).isEmpty();
+        assertThat(feed.opened).extracting(stream -> stream.node).containsExactly(node(1), node(9), node(1));
+    }
+
+    @Test
     void clusterIdMismatchIsNotRetried() {
         follow();
 

@@ -200,6 +200,19 @@ class GrpcControllerClientTest {
     }
 
     @Test
+    void anotherClusterIsFatalOnlyAtAConfiguredAddress() {
+        producerIdError = FlotillaError.notApplied(ErrorCode.INCONSISTENT_CLUSTER_ID, "cluster c2");
+        assertThat(failure(client.allocateProducerIds(3))).isEqualTo(producerIdError);
+
+        var corrected = new ActiveController(List.of(node(2)));
+        corrected.isAt(node(1));
+        var call = new GrpcControllerClient(channels, corrected, 1, 10_000).allocateProducerIds(3);
+
+        assertThat(failure(call).code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
+        assertThat(corrected.endpoint()).isEqualTo(node(2));
+    }
+
+    @Test
     void malformedHintFailsTheCallAndSelectsTheNextNode() {
         producerIdError = FlotillaError.notApplied(ErrorCode.NOT_CONTROLLER, "ask another")
                 .withLeader(new LeaderHint(2, "nowhere", 0));

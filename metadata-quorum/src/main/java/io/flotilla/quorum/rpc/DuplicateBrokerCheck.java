@@ -26,7 +26,10 @@ final class DuplicateBrokerCheck {
             MetadataImage image, RegisterBrokerRequest request, Prober prober) {
         BrokerRegistration registered =
                 image.brokers().broker(request.getBrokerId()).orElse(null);
-        if (registered == null || !isSuspect(registered, request)) {
+        // RegisterBroker rejects a broker of another cluster, which must not take itself for a duplicate.
+        boolean foreign =
+                !request.getClusterId().isEmpty() && !request.getClusterId().equals(image.clusterId());
+        if (registered == null || foreign || !isSuspect(registered, request)) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
         return prober.probe(registered)

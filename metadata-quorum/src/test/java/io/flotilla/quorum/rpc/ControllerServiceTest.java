@@ -163,6 +163,11 @@ class ControllerServiceTest {
         assertThat(error.getReason()).isEqualTo(ErrorCode.DUPLICATE_BROKER_REGISTRATION.name());
         assertThat(error.getMessage()).contains("node.id 1 is in use", "127.0.0.1:9501");
         assertThat(error.hasRetryAfter()).isFalse();
+
+        var foreign = controller
+                .calls()
+                .registerBroker(request.clone().setClusterId("other").build());
+        assertThat(foreign.getError().getReason()).isEqualTo(ErrorCode.INCONSISTENT_CLUSTER_ID.name());
     }
 
     @Test
