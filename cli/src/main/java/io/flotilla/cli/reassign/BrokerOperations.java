@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -63,11 +64,13 @@ final class BrokerOperations {
         cordon(broker, true);
         var cordoned = new ClusterAssignments(admin); // includes the topics that were created meanwhile
         plan = cordoned.drain(broker);
-        Runnable restoreThrottle = applyThrottle();
         if (plan.isEmpty()) {
-            restoreThrottle.run();
+            if (throttle != null) {
+                new TemporaryThrottle(admin, throttle, this::say).restore();
+            }
             return say("broker " + broker + " has no replicas");
         }
+        Runnable restoreThrottle = applyThrottle(cordoned, plan);
         int status = run(cordoned, plan, Integer.MAX_VALUE);
         restoreThrottle.run();
         return throttle == null ? status : Math.max(status, new ReassignmentRun(admin, plan, out).verify(true));
@@ -115,7 +118,7 @@ final class BrokerOperations {
         if (dryRun) {
             return summarize(cluster, plan);
         }
-        Runnable restoreThrottle = applyThrottle();
+        Runnable restoreThrottle = applyThrottle(cluster, plan);
         if (!cluster.ongoing().isEmpty()) {
             say("waiting for " + cluster.ongoing().size() + " reassignments that are in progress");
             new ReassignmentRun(admin, cluster.ongoing(), out).await();
@@ -129,25 +132,29 @@ final class BrokerOperations {
     }
 
     /** Also covers the moves of an interrupted run. Returns what restores the earlier rates. */
-    private Runnable applyThrottle() {
+    private Runnable applyThrottle(ClusterAssignments cluster, Map<TopicPartition, List<Integer>> plan) {
         if (throttle == null) {
             return () -> {};
         }
-        var temporary = new TemporaryThrottle(admin, throttle);
-        temporary.apply();
+        var temporary = new TemporaryThrottle(admin, throttle, this::say);
+        temporary.apply(Set.copyOf(receivers(cluster, plan)));
         say("new replicas fetch at most " + throttle
                 + " bytes/s on each broker; the throttle is removed once all have moved");
         return temporary::restore;
     }
 
-    private int summarize(ClusterAssignments cluster, Map<TopicPartition, List<Integer>> plan) throws IOException {
-        long copies = plan.entrySet().stream()
-                .mapToLong(move -> move.getValue().stream()
+    /** The broker of each replica that the plan adds. */
+    private static List<Integer> receivers(ClusterAssignments cluster, Map<TopicPartition, List<Integer>> plan) {
+        return plan.entrySet().stream()
+                .flatMap(move -> move.getValue().stream()
                         .filter(id -> !cluster.assigned()
                                 .getOrDefault(move.getKey(), List.of())
-                                .contains(id))
-                        .count())
-                .sum();
+                                .contains(id)))
+                .toList();
+    }
+
+    private int summarize(ClusterAssignments cluster, Map<TopicPartition, List<Integer>> plan) throws IOException {
+        int copies = receivers(cluster, plan).size();
         if (dryRun && !plan.isEmpty()) {
             out.println(PartitionsFile.text(plan));
         }

@@ -25,7 +25,7 @@ class RebalanceThrottleTest {
     private static final String RATE = "follower.replication.throttled.rate";
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private final InProcessCluster cluster = InProcessCluster.ofBrokers(1, 2);
+    private final InProcessCluster cluster = InProcessCluster.ofBrokers(1, 2, 3);
 
     @Test
     @Timeout(120)
@@ -53,9 +53,22 @@ class RebalanceThrottleTest {
             first.join();
             assertThat(dynamicConfigs(2)).contains(RATE + "=100");
 
+            cluster.startInOrder(3);
+            cluster.awaitReady(3);
+            var drain = InProcessCommand.run("brokers", cluster.address(1), "--drain", "3", "--throttle", "5");
+            assertThat(drain.output()).contains("broker 3 has no replicas", "broker 2 is still copying");
+            assertThat(dynamicConfigs(2)).contains(RATE + "=100");
+            cluster.stop(3);
+            Await.until(
+                    "broker 3 is fenced",
+                    TIMEOUT,
+                    () -> cluster.admin().describeCluster().brokers().stream()
+                            .anyMatch(broker -> broker.id() == 3 && broker.fenced()));
+
             InProcessCommand second = rebalance("100000000");
 
             assertThat(second.code()).as(second.output()).isZero();
+            assertThat(second.output()).contains("broker 3 is down");
             Await.until(
                     "only the operator's rate is left",
                     TIMEOUT,
