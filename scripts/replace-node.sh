@@ -102,7 +102,16 @@ ask_cluster() {
       say "broker $id is still $state at $endpoint; stop it if it runs" >&2
       return 1
     fi
-  done < <(sed -E '1d; s/ {2,}/\t/g' "$work/brokers")
+  done < <(broker_rows)
+}
+
+broker_rows() { sed -E '1d; s/ {2,}/\t/g' "$work/brokers"; }
+
+# ask_racks: sets rack_of without a quorum, if a running broker still has the metadata.
+ask_racks() {
+  local id rack
+  tool cluster describe --bootstrap-server "$endpoints" >"$work/brokers" 2>"$work/errors" || return 0
+  while IFS=$'\t' read -r id _ rack _; do rack_of[$id]=$rack; done < <(broker_rows)
 }
 
 # plan_lost_node ID: a node without a server.properties gets the roles, host and ports under which the cluster knows it.
@@ -136,6 +145,9 @@ new_properties() {
   shared=$(on_host "${node_at[$model]}" shared_properties "$model") ||
     refuse "write $(at "${plan_host[$1]}")${dir_at[${plan_host[$1]}]}/node-$1/server.properties yourself, and run this again"
   planned_properties "$1" "$cluster_id"
+  if has_role "$1" broker && [ -z "${rack_of[$1]:-}" ]; then
+    say "no broker reports the rack of node $1; if it had one, add broker.rack to its server.properties afterwards, and restart it" >&2
+  fi
   [ "${rack_of[$1]:--}" = - ] || echo "broker.rack=${rack_of[$1]}"
   printf '%s\n' "${shared//"${node_home[$model]}/"/"${dir_at[${plan_host[$1]}]}/node-$1/"}"
 }
@@ -184,7 +196,11 @@ recover_quorum() {
     say "recovered the metadata quorum from node $best"
     listed=("$best")
   fi
-  for id in "${keepers[@]}"; do [[ " ${listed[*]} " == *" $id "* ]] || named[$id]=-; done
+  for id in "${keepers[@]}"; do
+    [[ " ${listed[*]} " != *" $id "* ]] || continue
+    on_host "${node_at[$id]}" begin_rejoin "$id" "$requested"
+    named[$id]=-
+  done
   for id in "${!raft_of[@]}"; do [[ " ${listed[*]} " == *" $id "* ]] || unset "raft_of[$id]"; done
 }
 
@@ -192,6 +208,14 @@ require_java
 require_build
 open_hosts
 inspect_hosts
+# Only the same command resumes a recovery: the operator may have finished an earlier one by hand.
+requested=$(named_ids | paste -sd, -)
+if $accept_loss; then
+  for id in $(found_ids); do
+    pending=$(on_host "${node_at[$id]}" pending_rejoin "$id")
+    [ "$pending" != "$requested" ] || named[$id]=${named[$id]:--}
+  done
+fi
 # survivors: the nodes that stay as they are. keepers: those of them that hold the metadata.
 survivors=() keepers=() launched=() missing=() endpoints=''
 for id in $(found_ids); do
@@ -246,6 +270,8 @@ fi
 if $has_majority; then
   launch_survivors
   [ -z "$endpoints" ] || retry "$timeout" ask_cluster
+elif [ -n "$endpoints" ] && [ -n "${running:-}" ]; then
+  ask_racks
 fi
 for id in $(lost_ids); do
   if $has_majority && [ -n "${raft_of[$id]:-}" ] && [ -z "$endpoints" ]; then
@@ -284,6 +310,7 @@ for id in $(named_ids); do
   fi
   retry "$timeout" tool metadata-quorum add-controller --bootstrap-server "$endpoints" --controller-id "$id" \
     --endpoint "${node_internal[$id]:-$(endpoint_of "$id" internal)}"
+  on_host "${plan_host[$id]}" end_rejoin "$id"
   say "node $id is a voter"
 done
 tool cluster ready --bootstrap-server "$endpoints" --brokers "$brokers" --full-isr --timeout-ms "${timeout}000" ||

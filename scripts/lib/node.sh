@@ -24,7 +24,7 @@ node_command() {
 #   bootstrap SERVERS                                    after a node; its controller.quorum.bootstrap.servers
 #   unit                                                 after a node that has a systemd unit
 #   metadata ID present|lost                             after a controller; lost if it has run, and could now create a quorum
-#   voters TIME ID@INTERNAL,...                          after a broker that has stored the voters
+#   voters TIME ID@INTERNAL,...                          after a broker, for each copy of the voters that it has stored
 #   keyless ID                                           after a node whose node.pem is missing
 #   forgotten ID
 host_inspect() {
@@ -62,11 +62,11 @@ host_inspect() {
 }
 
 inspect_files() {
-  local home key value logs metadata
+  local home key value logs metadata directory
   local -A given=()
   home=$(node_dir "$1")
   while IFS='=' read -r key value || [ -n "$key" ]; do given[${key:--}]=$value; done < <(read_properties "$home/server.properties")
-  logs=${given[log.dirs]:-.} logs=${logs%%,*} metadata=${given[metadata.log.dir]:-$logs/__metadata}
+  logs=${given[log.dirs]:-.} metadata=${given[metadata.log.dir]:-$(default_metadata_dir "$logs")}
   if [[ ${given[process.roles]:-controller} == *controller* && $metadata == /* ]]; then
     if [ -d "$metadata/raft" ]; then
       printf 'metadata %s present\n' "$1"
@@ -74,16 +74,32 @@ inspect_files() {
       printf 'metadata %s lost\n' "$1"
     fi
   fi
-  if [ -f "$logs/voters" ]; then printf 'voters %s %s\n' "$(stat -c %Y "$logs/voters")" "$(paste -sd, "$logs/voters")"; fi
+  while read -r -d , directory; do
+    [ -f "$directory/voters" ] || continue
+    printf 'voters %s %s\n' "$(stat -c %Y "$directory/voters")" "$(paste -sd, "$directory/voters")"
+  done <<<"$logs,"
   if [ "${given[ssl.keystore.location]:-}" = "$home/node.pem" ] && ! [ -f "$home/node.pem" ]; then printf 'keyless %s\n' "$1"; fi
 }
 
 first_log_dir() { node_property "$1" log.dirs | sed 's/ *,.*//'; }
 
+# default_metadata_dir LOG_DIRS: as the server chooses it, in the entry that has the metadata, else in the first.
+default_metadata_dir() {
+  local directory chosen=''
+  while read -r -d , directory; do
+    if [ -f "$directory/__metadata/meta.properties" ]; then
+      chosen=$directory
+      break
+    fi
+    chosen=${chosen:-$directory}
+  done <<<"$1,"
+  printf '%s' "$chosen/__metadata"
+}
+
 metadata_dir() {
   local given
   given=$(node_property "$1" metadata.log.dir)
-  printf '%s' "${given:-$(first_log_dir "$1")/__metadata}"
+  printf '%s' "${given:-$(default_metadata_dir "$(node_property "$1" log.dirs)")}"
 }
 
 # properties_without ID KEYS: the node's file, without comments and the keys that match the regular expression.
@@ -124,6 +140,12 @@ host_rejoin() {
   fi
   say "the previous configuration and metadata of node $1 are in $kept"
 }
+
+# host_begin_rejoin ID LOST: records that the recovery from the loss of these nodes has left this survivor out of the quorum.
+# host_pending_rejoin ID prints LOST, until host_end_rejoin ID.
+host_begin_rejoin() { write_private "$(node_dir "$1")/rejoining" "$2" && sync "$(node_dir "$1")/rejoining" "$(node_dir "$1")"; }
+host_pending_rejoin() { if [ -f "$(node_dir "$1")/rejoining" ]; then cat "$(node_dir "$1")/rejoining"; fi; }
+host_end_rejoin() { rm -f "$(node_dir "$1")/rejoining"; }
 
 # host_recover ID LAUNCHER [OPTION]: runs metadata-quorum recover for a stopped voter.
 host_recover() {

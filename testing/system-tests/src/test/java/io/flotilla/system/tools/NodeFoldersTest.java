@@ -122,6 +122,31 @@ class NodeFoldersTest {
     }
 
     @Test
+    void metadataAndVotersAreFoundInAnyLogDirectory() throws Exception {
+        Path data = folder.resolve("node-1/data");
+        Path node = node(1, "controller.quorum.voters=" + VOTERS + "\nlog.dirs=" + folder + "/new , " + data);
+        Files.createFile(node.resolve("server.log"));
+        Files.createDirectories(data.resolve("__metadata/raft"));
+        Files.createFile(data.resolve("__metadata/meta.properties"));
+        Files.writeString(data.resolve("voters"), "1@127.0.0.1:31001\n");
+
+        Shell.Run run = Shell.run(
+                Map.of("FLOTILLA_CLUSTER", folder.toString()), NODE_FUNCTIONS + "inspect_files 1; metadata_dir 1");
+
+        assertThat(run.output()).contains("metadata 1 present", "1@127.0.0.1:31001", data + "/__metadata");
+    }
+
+    @Test
+    void resumedRecoveryDoesNotCountOnTheSurvivorThatItLeftOut() throws Exception {
+        Files.createDirectories(node(3, "controller.quorum.voters=" + VOTERS).resolve("data/__metadata/raft"));
+        assertThat(Shell.run(Map.of(), NODE_FUNCTIONS + "node_command begin_rejoin " + folder + " 3 1"))
+                .isEqualTo(new Shell.Run(0, ""));
+
+        assertThat(refusedReplacement("--node 1 --accept-data-loss")).contains("no other controller");
+        assertThat(refusedReplacement("--node 2 --accept-data-loss")).contains("add --node 1");
+    }
+
+    @Test
     void replacementNeedsASurvivorAndWithoutAMajorityConsent() throws Exception {
         assertThat(refusedReplacement("--node 1 --accept-data-loss")).contains("no other controller");
 
