@@ -8,6 +8,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** The verdicts on mutants that name a test, in a source tree with one class of the product. */
+@Tag("system")
 class MutantsCommandTest {
     private static final String SOURCE = "broker/src/main/java/io/flotilla/broker/log/file/LogFileNames.java";
     private static final String TESTS = """

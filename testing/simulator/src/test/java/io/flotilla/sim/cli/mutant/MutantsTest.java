@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every mutant still applies to the current sources. */
+@Tag("system")
 class MutantsTest {
     /** The tests run in the module's folder. */
     private static final MutantSources SOURCES =

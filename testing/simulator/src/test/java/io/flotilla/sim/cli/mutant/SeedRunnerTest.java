@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A runner applies exactly one mutant at a time, and reuses its classes where it can. */
+@Tag("system")
 class SeedRunnerTest {
     private static final MutantSources SOURCES =
             new MutantSources(Path.of("../..").toAbsolutePath().normalize());
