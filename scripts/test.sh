@@ -11,7 +11,7 @@
 #
 #   --checks         also the static checks: format, shellcheck, Checkstyle, Error Prone and NullAway; compiles everything again
 #   --compatibility  also compare the schema and the Java APIs with each release
-#   --system         also the other tests that start nodes in the test's JVM, and the architecture rules
+#   --system         also the other tests that start nodes in the test's JVM, the long randomized tests, and the architecture rules
 #   --all            everything: the full suite with every scenario and mutant, 360 seeds, --kafka, --packages and the quickstart
 #   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 12; default: the one in .ci/share)
 #   --list           with --share, print what the share holds and run nothing
@@ -188,7 +188,7 @@ report_times() {
 report_left_out() {
   $checks || say "left out: static checks (--checks)"
   $compatibility || say "left out: compatibility with the releases (--compatibility)"
-  $system || say "left out: the other tests that start nodes, and the architecture rules (--system)"
+  $system || say "left out: the other tests that start nodes, the long randomized tests, and the architecture rules (--system)"
   ! $checks || command -v shellcheck >/dev/null || say "left out: shellcheck, which is not installed"
   if $fast; then say "left out: multi-process smoke tests"; fi
   $full || say "left out: slow tests, the full multi-process suite (with ssh hosts), the examples, the console, the simulator"

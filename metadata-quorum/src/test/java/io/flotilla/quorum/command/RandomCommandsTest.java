@@ -27,6 +27,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,6 +41,7 @@ class RandomCommandsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 4, 5})
+    @Tag("system")
     void invariantsHoldAndReplayAndSnapshotReproduceTheImage(long seed) throws IOException {
         Random random = new Random(seed);
         for (int i = 0; i < COMMANDS; i++) {

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -37,6 +38,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * disk operation, including the cleaner's. After each restart, every log must be a prefix of what was written, allowing
  * for compaction, must contain all records reported as durable, and must match its index files.
  */
+@Tag("system")
 class LogDirectoryModelTest {
     private static final int OPERATIONS = Integer.getInteger("flotilla.log.operations", 12_500);
     private static final int DISK_OPERATIONS_MAX = 14;

@@ -28,6 +28,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * loss or a kill may precede any operation on either disk. After each restart exactly one directory must hold the log,
  * with all records that were reported as durable.
  */
+@Tag("system")
 class LogMoveModelTest {
     private static final int OPERATIONS = Integer.getInteger("flotilla.log.operations", 12_500);
     private static final int DISK_OPERATIONS_MAX = 60;

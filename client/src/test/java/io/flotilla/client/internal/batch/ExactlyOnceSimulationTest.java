@@ -18,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
  * leaders (including back to a former one) and expire producers. A failure prints its seed; {@code -Dflotilla.seed=N}
  * repeats that seed, and {@code -Dflotilla.seeds=N} sets the number of seeds.
  */
+@Tag("system")
 class ExactlyOnceSimulationTest {
     private static final int SEEDS = 60;
     private static final int PARTITIONS = 2;
