@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.log.disk.DiskProbe;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.network.PeerTransport;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
@@ -61,6 +62,7 @@ final class BrokerRole implements AutoCloseable {
 
     private final BrokerContext base;
     private final FetchSessionCache fetchSessions;
+    private final MemoryPool fetchRotations;
     private final ShareSessionCache shareSessions = new ShareSessionCache();
     private final LogDirectories directories;
     private final Recovery recovery;
@@ -134,6 +136,7 @@ final class BrokerRole implements AutoCloseable {
                 config.kafka().fetchSessionSlots(),
                 FetchSessionCache.partitionsFor(base.budget.limitBytes()),
                 base.clock);
+        this.fetchRotations = new MemoryPool(base.budget.limitBytes() / 16, bytes -> {});
         this.votersFile = new VotersFile(config);
         base.voters.load(votersFile.read());
         this.broker = new Broker(
@@ -231,6 +234,7 @@ final class BrokerRole implements AutoCloseable {
                 base.security.clients(listener),
                 converters,
                 fetchSessions,
+                fetchRotations,
                 shareSessions,
                 new ThrottledWarning(KafkaContext.class, base.clock));
     }

@@ -1,5 +1,7 @@
 package io.flotilla.kafka.api;
 
+import com.google.common.hash.Hashing;
+import io.flotilla.broker.network.MemoryPool;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -12,24 +14,65 @@ import java.util.Map;
 final class FetchRotation {
     private static final int PARTITIONS_MAX = 10_000;
 
-    private final Map<SessionPartition.Key, Long> lastServed = new HashMap<>();
+    /** The heap that an entry takes, without the topic's name. */
+    private static final int ENTRY_BYTES = 224;
+
+    private final MemoryPool.Lease lease;
+    private Map<SessionPartition.Key, Long> lastServed = new HashMap<>();
     private long turn;
+
+    /** Shuffles the partitions without an entry, so that none starves. 0 until entries have been dropped. */
+    private int shuffleSeed;
+
+    private boolean closed;
+
+    /** @param memory shared by the broker's connections */
+    FetchRotation(MemoryPool memory) {
+        this.lease = memory.emptyLease();
+    }
 
     List<FetchedPartition> leastRecentlyServedFirst(List<FetchedPartition> partitions) {
         return partitions.stream().sorted(order()).toList();
     }
 
     Comparator<FetchedPartition> order() {
-        return Comparator.comparingLong(partition -> lastServed.getOrDefault(partition.key(), 0L));
+        return Comparator.comparingLong(partition -> rank(partition.key()));
+    }
+
+    private long rank(SessionPartition.Key key) {
+        Long served = lastServed.get(key);
+        if (served != null) {
+            return served;
+        }
+        return shuffleSeed == 0
+                ? 0
+                : -Hashing.murmur3_32_fixed(shuffleSeed).hashInt(key.hashCode()).padToLong();
     }
 
     /** Records the served partitions. The first may have received more than the others, so it goes last next time. */
-    void onServed(List<FetchedPartition> served) {
-        if (lastServed.size() > PARTITIONS_MAX) {
-            lastServed.clear();
+    synchronized void onServed(List<FetchedPartition> served) {
+        long addedBytes = 0;
+        for (FetchedPartition partition : served) {
+            if (!lastServed.containsKey(partition.key())) {
+                addedBytes += ENTRY_BYTES + partition.key().topic().name().length();
+            }
+        }
+        if (closed
+                || lastServed.size() > PARTITIONS_MAX
+                || (addedBytes > 0 && !lease.tryResize(lease.bytes() + addedBytes))) {
+            lastServed = new HashMap<>(); // clear() would keep the table
+            lease.release();
+            shuffleSeed++;
+            return;
         }
         for (int i = served.size() - 1; i >= 0; i--) {
             lastServed.put(served.get(i).key(), ++turn);
         }
+    }
+
+    /** Releases the memory. A cancelled fetch may still be running on another thread. */
+    synchronized void close() {
+        closed = true;
+        lease.release();
     }
 }

@@ -39,7 +39,7 @@ public final class KafkaApis {
     private final ProduceHandler produce;
     private final FetchApi fetch;
     private final FetchReader reader;
-    private final FetchRotation rotation = new FetchRotation();
+    private final FetchRotation rotation;
     private final StaleMetadataFilter staleMetadata;
     private final ShareFetchHandler shares;
 
@@ -61,6 +61,7 @@ public final class KafkaApis {
         this.loop = loop;
         this.produce = new ProduceHandler(context, memory);
         this.fetch = new FetchApi(context.data());
+        this.rotation = new FetchRotation(context.fetchRotations());
         this.reader = new FetchReader(context, records);
         this.staleMetadata = new StaleMetadataFilter(context);
         this.shares = new ShareFetchHandler(context, loop, memory, credentialsExpired);
@@ -71,9 +72,10 @@ public final class KafkaApis {
         shares.endWait();
     }
 
-    /** Closes the connection's share sessions, which releases their locks. */
+    /** Closes the connection's fetch rotation and its share sessions, which releases their locks. */
     public void close() {
         shares.close();
+        rotation.close();
     }
 
     /** Whether a response has omitted this broker. The connection must then close, or the client keeps using it. */

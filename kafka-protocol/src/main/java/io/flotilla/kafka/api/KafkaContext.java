@@ -13,6 +13,7 @@ import io.flotilla.broker.api.share.ShareAdminApi;
 import io.flotilla.broker.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.security.Authorizer;
@@ -33,6 +34,7 @@ import java.util.concurrent.TimeUnit;
  *
  * @param messages holds produced batches until they are appended
  * @param converters runs work that is too slow for an event loop, such as converting batches; not owned
+ * @param fetchRotations bounds the {@link FetchRotation}s of all listeners
  * @param warning for failures that a response cannot explain
  */
 public record KafkaContext(
@@ -45,6 +47,7 @@ public record KafkaContext(
         ClientSecurity security,
         Executor converters,
         FetchSessionCache fetchSessions,
+        MemoryPool fetchRotations,
         ShareSessionCache shareSessions,
         ThrottledWarning warning) {
     private static final int WARNING_CHARS_MAX = 700;

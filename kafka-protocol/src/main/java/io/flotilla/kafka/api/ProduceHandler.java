@@ -61,7 +61,7 @@ final class ProduceHandler {
     private final KafkaContext context;
     private final CallMemory memory;
     private final ProduceApi api;
-    private final ProducePipeline pipeline = new ProducePipeline();
+    private final ProducePipeline pipeline;
 
     /**
      * Bytes decompressed on the event loop since work last went to a converter thread. Starts at the limit, so that a
@@ -72,6 +72,7 @@ final class ProduceHandler {
     ProduceHandler(KafkaContext context, CallMemory memory) {
         this.context = context;
         this.memory = memory;
+        this.pipeline = new ProducePipeline(memory);
         this.api = new ProduceApi(context.data());
     }
 

@@ -8,6 +8,7 @@ import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.network.ClientSecurity;
 import io.flotilla.broker.network.ClientTransport;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.network.MessagePool;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.kafka.api.FetchSessionCache;
@@ -78,6 +79,7 @@ class SharedPortTest {
                 ClientSecurity.none(new SystemClock()),
                 Runnable::run,
                 new FetchSessionCache(0, 0, clock),
+                new MemoryPool(0, bytes -> {}),
                 new ShareSessionCache(),
                 new ThrottledWarning(KafkaContext.class, data.clock()));
         server = new ClientTransport(budget, 1 << 20, data.readers(), clock)
