@@ -10,6 +10,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -65,6 +66,15 @@ final class LeaderStreams {
                 transactionalId.isEmpty() ? OptionalLong.of(previous) : OptionalLong.empty(),
                 transactionalId);
         streams.computeIfAbsent(leader, LeaderStream::new).send(command, handler);
+    }
+
+    /** Closes all streams and returns true, unless one awaits a response. */
+    boolean tryClose() {
+        if (streams.values().stream().anyMatch(stream -> !stream.inFlight.isEmpty())) {
+            return false;
+        }
+        List.copyOf(streams.values()).forEach(LeaderStream::close);
+        return true;
     }
 
     private final class LeaderStream implements ProduceTransport.StreamListener {
@@ -128,10 +138,14 @@ final class LeaderStreams {
             }
         }
 
-        private void close(FlotillaError error) {
+        private void close() {
             streams.remove(leader);
             timer.cancel();
             stream.close();
+        }
+
+        private void close(FlotillaError error) {
+            close();
             inFlight.values().forEach(request -> request.handler().onFailed(error));
         }
     }

@@ -19,13 +19,22 @@ import org.jspecify.annotations.Nullable;
 
 /** Turns requests into batches on the calling thread and passes them to their shard. Thread-safe. */
 final class PublishRouter {
+    /** One shard is kept per this much network memory. */
+    private static final int NETWORK_BYTES_PER_SHARD = 16 << 10;
+
     private final GatewayContext context;
+
+    /** Per loop. Only shards with requests in flight exceed it. */
+    private final long shardsMax;
 
     /** For each loop, and confined to it: the shards by principal, least recently used first. */
     private final List<Map<String, PublishShard>> shards = new ArrayList<>();
 
     PublishRouter(GatewayContext context) {
         this.context = context;
+        this.shardsMax = context.budget().limitBytes()
+                / NETWORK_BYTES_PER_SHARD
+                / context.loops().size();
         context.loops().forEach(loop -> shards.add(new LinkedHashMap<>(16, 0.75f, true)));
     }
 
@@ -106,7 +115,19 @@ final class PublishRouter {
         while (oldest.hasNext() && oldest.next().isIdle()) {
             oldest.remove();
         }
+        if (!shards.get(loop).containsKey(principal)) {
+            makeRoom(shards.get(loop));
+        }
         return shards.get(loop).computeIfAbsent(principal, key -> new PublishShard(context, context.loop(loop), key));
+    }
+
+    private void makeRoom(Map<String, PublishShard> ofLoop) {
+        Iterator<PublishShard> oldest = ofLoop.values().iterator();
+        while (ofLoop.size() >= shardsMax && oldest.hasNext()) {
+            if (oldest.next().tryClose()) {
+                oldest.remove();
+            }
+        }
     }
 
     /** A pseudorandom partition, with a leader if any has one. */

@@ -69,6 +69,11 @@ final class PublishShard {
         return writers.isEmpty() && context.clock().nanos() - lastSubmitNanos >= IDLE_NANOS;
     }
 
+    /** Closes the streams and returns true, unless a batch is queued or in flight. */
+    boolean tryClose() {
+        return writers.isEmpty() && streams.tryClose();
+    }
+
     private PartitionWriter newWriter(WriterKey key) {
         LongSupplier id = key.producerId() == BatchLayout.NO_PRODUCER_ID ? this::sharedProducerId : key::producerId;
         String transactionalId =

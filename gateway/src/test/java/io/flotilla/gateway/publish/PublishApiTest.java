@@ -404,6 +404,30 @@ class PublishApiTest {
         assertThat(gateway.producerIds).isEqualTo(2);
     }
 
+    @Test
+    void newPrincipalsEvictTheOldestShardsThatHaveNothingInFlight() {
+        publishAs("User:waiting");
+        for (int i = 1; i <= 200; i++) {
+            publishAs("User:" + i);
+            sent.get(i).acknowledge(i);
+            gateway.pass(10);
+        }
+        assertThat(gateway.openStreams).isEqualTo(64);
+
+        sent.get(0).acknowledge(0);
+        assertThat(PublishApi.callError(response(0))).isEmpty();
+        publishAs("User:waiting");
+        publishAs("User:200");
+        assertThat(gateway.producerIds).isEqualTo(201);
+        publishAs("User:1");
+        assertThat(gateway.producerIds).isEqualTo(202);
+    }
+
+    private void publishAs(String principal) {
+        session = gateway.api.open(new CallContext(principal, "client", "", "CLIENT", Long.MAX_VALUE, ""));
+        publish(request(1, 1));
+    }
+
     private void publish(PublishRequest.Builder request) {
         responses.add(session.publish(request.build()));
         gateway.pass(0);
