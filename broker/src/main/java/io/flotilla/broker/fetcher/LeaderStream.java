@@ -26,6 +26,7 @@ final class LeaderStream {
 
     private final int leaderId;
     private final FetcherContext context;
+    private final Runnable removeFromFetcher;
     /** Partitions that have sent a request and no Stop since. */
     private final Set<PartitionId> fetching = ConcurrentHashMap.newKeySet();
     /** Null between attempts. Events of other attempts are ignored. Written on the control loop. */
@@ -33,6 +34,9 @@ final class LeaderStream {
 
     /** Ticks since the leader last responded. Unlike a timestamp, this ignores pauses of our own process. */
     private final AtomicLong silentTicks = new AtomicLong();
+
+    /** Whether the fetcher no longer has this stream. Guarded by this. */
+    private boolean removed;
 
     // The following fields are confined to the control loop.
     private Backoff backoff;
@@ -43,22 +47,43 @@ final class LeaderStream {
 
     private boolean closed;
 
-    LeaderStream(int leaderId, FetcherContext context) {
+    LeaderStream(int leaderId, FetcherContext context, Runnable removeFromFetcher) {
         this.leaderId = leaderId;
         this.context = context;
+        this.removeFromFetcher = removeFromFetcher;
         this.backoff = context.settings().backoff();
     }
 
-    void enqueue(PartitionId partition, ReplicaRequest request) {
+    /** Returns false if this stream has been removed, so that the request needs a new one. */
+    boolean enqueue(PartitionId partition, ReplicaRequest request) {
         if (request.type() instanceof ReplicaRequestType.Stop) {
             fetching.remove(partition);
         } else if (fetching.add(partition) && current == null) {
+            if (isRemoved()) {
+                fetching.remove(partition);
+                return false;
+            }
             context.loop().execute(this::onNeeded);
         }
         Attempt attempt = current;
         if (attempt != null) {
             attempt.enqueue(partition, request);
         }
+        return true;
+    }
+
+    private synchronized boolean isRemoved() {
+        return removed;
+    }
+
+    /** Call it after {@link #drop}. Either it sees a partition that is being added, or enqueue() sees the removal. */
+    private synchronized boolean removeIfIdle() {
+        if (fetching.isEmpty()) {
+            removed = true;
+            closed = true;
+            removeFromFetcher.run();
+        }
+        return removed;
     }
 
     /** Sends the queued requests. */
@@ -142,7 +167,7 @@ final class LeaderStream {
         if (!isNeeded()) {
             drop();
             ticking = false;
-            if (!fetching.isEmpty()) { // a partition enqueued a request just before the drop
+            if (!removeIfIdle()) { // a partition enqueued a request just before the drop
                 onNeeded();
             }
             return;

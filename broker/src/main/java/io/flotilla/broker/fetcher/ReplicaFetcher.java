@@ -3,6 +3,7 @@ package io.flotilla.broker.fetcher;
 import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.partition.replication.ReplicaRequest;
 import io.flotilla.broker.partition.replication.ReplicaRequestSender;
+import io.flotilla.broker.partition.replication.ReplicaRequestType;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.time.Clock;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ReplicaFetcher implements ReplicaRequestSender, AutoCloseable {
     private final FetcherContext context;
-    /** By leader id. Entries are never removed; each opens and closes its own stream. */
+    /** By leader id. Each opens and closes its own stream, and removes itself once it is idle. */
     private final Map<Integer, LeaderStream> leaders = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
@@ -40,10 +41,18 @@ public final class ReplicaFetcher implements ReplicaRequestSender, AutoCloseable
 
     @Override
     public void enqueue(int leaderId, PartitionId partition, ReplicaRequest request) {
-        if (!closed) {
-            leaders.computeIfAbsent(leaderId, id -> new LeaderStream(id, context))
-                    .enqueue(partition, request);
+        while (!closed) {
+            LeaderStream leader = request.type() instanceof ReplicaRequestType.Stop
+                    ? leaders.get(leaderId)
+                    : leaders.computeIfAbsent(leaderId, id -> new LeaderStream(id, context, () -> leaders.remove(id)));
+            if (leader == null || leader.enqueue(partition, request)) {
+                return;
+            }
         }
+    }
+
+    int leaderCount() {
+        return leaders.size();
     }
 
     @Override

@@ -209,6 +209,19 @@ class ReplicaFetcherTest {
     }
 
     @Test
+    void leadersWithoutPartitionsAreRemoved() {
+        var stop = new ReplicaRequest(5, 4, 1, 0, new ReplicaRequestType.Stop());
+        for (int leader = 10; leader < 20; leader++) {
+            fetcher.enqueue(leader, ORDERS, fetch());
+            fetcher.enqueue(leader, ORDERS, stop);
+        }
+        fetcher.enqueue(20, ORDERS, stop);
+        sendFetch();
+        loop.pass(500);
+        assertThat(fetcher.leaderCount()).isOne();
+    }
+
+    @Test
     void closingTheFetcherClosesItsStreams() {
         sendFetch();
         ScriptedTransport.Opened stream = leaderAccepts();
