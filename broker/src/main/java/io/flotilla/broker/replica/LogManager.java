@@ -1,5 +1,6 @@
 package io.flotilla.broker.replica;
 
+import com.google.common.cache.CacheBuilder;
 import io.flotilla.broker.log.LogOffsets;
 import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.directory.LogDirectory;
@@ -41,14 +42,19 @@ import org.slf4j.LoggerFactory;
  */
 public final class LogManager {
     private static final Logger LOG = LoggerFactory.getLogger(LogManager.class);
+    static final int PREFERRED_DIRECTORIES_MAX = 20_000;
     private static final String GONE = "the log is gone";
 
     private final List<LogDirectory> directories;
     private final Map<PartitionId, OpenLog> openLogs = new ConcurrentHashMap<>();
     private final StartupRecovery recovery = new StartupRecovery(openLogs);
     private final Map<PartitionId, LogMove> moves = new ConcurrentHashMap<>();
-    /** The requested directory of each log that has not been created yet. */
-    private final Map<PartitionId, LogDirectory> preferredDirectories = new ConcurrentHashMap<>();
+    /** The requested directory of each log that has not been created yet. Evicts the oldest: some never are. */
+    private final Map<PartitionId, LogDirectory> preferredDirectories = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(PREFERRED_DIRECTORIES_MAX)
+            .<PartitionId, LogDirectory>build()
+            .asMap();
 
     private volatile Map<PartitionId, LogDirectory> unfinishedMoves = Map.of();
 
@@ -330,6 +336,7 @@ public final class LogManager {
     private void create(LogDirectory directory, Map<PartitionId, String> batch) {
         try {
             directory.create(batch);
+            batch.keySet().forEach(preferredDirectories::remove);
             batch.keySet().forEach(partition -> openIn(directory, partition));
         } catch (DiskException e) {
             LOG.error("log directory {} went offline", directory.name(), e);
@@ -364,7 +371,7 @@ public final class LogManager {
     /** Deletes logs together with their future logs. They must no longer be in use. */
     void delete(Collection<PartitionId> partitions) {
         openLogs.keySet().removeAll(partitions);
-        preferredDirectories.keySet().removeAll(partitions);
+        partitions.forEach(preferredDirectories::remove);
         for (LogDirectory directory : directories) {
             List<PartitionId> held =
                     partitions.stream().filter(directory::holds).toList();

@@ -157,6 +157,20 @@ class LogDirMoverTest {
     }
 
     @Test
+    void oldestPreferredDirectoryIsEvictedAtTheLimit() {
+        for (int partition = 1; partition <= LogManager.PREFERRED_DIRECTORIES_MAX + 1; partition++) {
+            broker.node.moves.move(new PartitionId(ORDERS, partition), "/data/1");
+        }
+        broker.node.settle();
+        MetadataImage before = broker.image;
+        broker.image = change(threeBrokers(), orders(led(1, 0, 0), led(1, 0, 0), led(1, 0, 0)))
+                .after();
+        broker.node.stage.show(new MetadataChange(before, broker.image, Optional.empty()));
+        broker.node.settle();
+        assertThat(broker.node.directories.get(1).logs()).containsExactly(new PartitionId(ORDERS, 1));
+    }
+
+    @Test
     void logIsNotPausedWhileTheSourceHasNoSpaceToCommitTheMove() {
         broker.produce(1_000);
         broker.move("/data/2");
