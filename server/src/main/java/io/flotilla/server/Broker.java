@@ -83,7 +83,7 @@ public final class Broker {
         this.engine = new ReplicaEngine(base, logs, mover, rpc, transactions.client);
         this.groups = new GroupEngine(base, groupSettings, transactions.client);
         this.kv = new KvEngine(base, this::kvTopic);
-        this.watch = new WatchManager(base.ports.metadataLoop(), this::controllerId);
+        this.watch = new WatchManager(base.ports.metadataLoop(), this::controllerId, base.budget.limitBytes());
         StaticConfigs statics = new StaticConfigs(config);
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, base.peers, base.ports.metadataLoop());

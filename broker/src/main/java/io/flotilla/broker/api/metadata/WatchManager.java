@@ -23,16 +23,20 @@ public final class WatchManager implements MetadataListener {
     private final IntSupplier controllerId;
     private final WatchHistory history = new WatchHistory(STEPS_MAX);
     private final Set<Watcher> watchers = new LinkedHashSet<>();
+    private final long bytesMax;
+    private long usedBytes;
     private volatile int count;
     private boolean idleScheduled;
 
     /**
      * @param loop the metadata follower's loop
      * @param controllerId node id of the active controller, -1 where unknown
+     * @param networkMemoryBytes network.memory.max.bytes; all watches may keep a quarter as much
      */
-    public WatchManager(ControlLoop loop, IntSupplier controllerId) {
+    public WatchManager(ControlLoop loop, IntSupplier controllerId, long networkMemoryBytes) {
         this.loop = loop;
         this.controllerId = controllerId;
+        this.bytesMax = networkMemoryBytes / 4;
     }
 
     @Override
@@ -55,7 +59,9 @@ public final class WatchManager implements MetadataListener {
                     }
                 }),
                 () -> loop.execute(() -> {
-                    watchers.remove(watcher);
+                    if (watchers.remove(watcher)) {
+                        usedBytes -= watcher.sizeBytes;
+                    }
                     count = watchers.size();
                 }));
         loop.execute(() -> add(watcher, stream));
@@ -72,6 +78,16 @@ public final class WatchManager implements MetadataListener {
                     .withRetryAfterMs(RETRY_AFTER_MS));
             return;
         }
+        long allowedBytes = (bytesMax - usedBytes) / 2; // large watches leave room for small ones
+        if (watcher.sizeBytes > allowedBytes) {
+            stream.fail(FlotillaError.notApplied(
+                            ErrorCode.OVERLOADED,
+                            "the watch needs " + watcher.sizeBytes + " bytes, and this broker can spare " + allowedBytes
+                                    + "; name fewer topics, try another broker, or raise network.memory.max.bytes")
+                    .withRetryAfterMs(RETRY_AFTER_MS));
+            return;
+        }
+        usedBytes += watcher.sizeBytes;
         if (!idleScheduled) {
             idleScheduled = true;
             loop.after(IDLE_NANOS, this::idle);

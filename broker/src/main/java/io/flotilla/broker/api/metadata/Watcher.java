@@ -16,6 +16,12 @@ import org.jspecify.annotations.Nullable;
  * snapshot. Metadata loop only.
  */
 final class Watcher {
+    private static final int BASE_BYTES = 512;
+    private static final int NAME_BYTES = 64;
+
+    /** An estimate of the heap that this watch keeps. */
+    final long sizeBytes;
+
     private final WatchSink stream;
     private final ClientListener listener;
     private final String historyId;
@@ -35,6 +41,11 @@ final class Watcher {
         this.historyId = request.getHistoryId();
         this.position = request.getFromRevision();
         Set<String> names = Set.copyOf(request.getTopicsList());
+        this.sizeBytes = BASE_BYTES
+                + 2L * historyId.length()
+                + names.stream()
+                        .mapToLong(name -> NAME_BYTES + 2L * name.length())
+                        .sum();
         this.followed = name -> (names.isEmpty() || names.contains(name)) && visible.test(name);
         this.unauthorized =
                 () -> names.stream().filter(visible.negate()).sorted().toList();

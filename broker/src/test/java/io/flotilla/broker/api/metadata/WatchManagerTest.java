@@ -1,6 +1,7 @@
 package io.flotilla.broker.api.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.metadata.Cluster;
 import io.flotilla.broker.metadata.SimulatedLoop;
@@ -12,11 +13,13 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.proto.v1.WatchRequest;
 import io.flotilla.proto.v1.WatchResponse;
 import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class WatchManagerTest {
     private final SimulatedLoop loop = new SimulatedLoop();
-    private final WatchManager manager = new WatchManager(loop, () -> 1);
+    private final WatchManager manager = new WatchManager(loop, () -> 1, 1 << 20);
 
     @Test
     void watchesThatHaveEndedLeaveNoHeartbeatTimers() {
@@ -46,10 +49,23 @@ class WatchManagerTest {
         assertThat(history.after(image.revision() - 2)).isPresent();
     }
 
-    private Sink watch() {
+    @Test
+    void watchesOfManyTopicsAreLimitedByMemoryAndLeaveRoomForSmallOnes() {
+        String[] topics = IntStream.range(0, 1_000).mapToObj(i -> "topic-" + i).toArray(String[]::new);
+        Sink first = watch(topics);
+        watch(topics);
+        assertThatThrownBy(() -> watch(topics)).hasMessageContaining("name fewer topics");
+        watch("orders");
+
+        first.onCancel.run();
+        watch(topics);
+        assertThat(manager.count()).isEqualTo(3);
+    }
+
+    private Sink watch(String... topics) {
+        var request = WatchRequest.newBuilder().addAllTopics(List.of(topics)).build();
         var sink = new Sink();
-        manager.watch(
-                new Watcher(WatchRequest.getDefaultInstance(), sink, ClientListener.DEFAULT, topic -> true), sink);
+        manager.watch(new Watcher(request, sink, ClientListener.DEFAULT, topic -> true), sink);
         loop.run();
         return sink;
     }

@@ -69,7 +69,7 @@ class MetadataServiceTest {
         }
     });
     private final GrpcChannels channels = quorum.channels();
-    private final WatchManager watch = new WatchManager(loop, () -> 2);
+    private final WatchManager watch = new WatchManager(loop, () -> 2, 256 << 20);
     private final MetadataStage stage = new MetadataStage(loop, watch);
     private final InProcessBroker broker = new InProcessBroker(MetadataService.definition(
             new MetadataApi(
