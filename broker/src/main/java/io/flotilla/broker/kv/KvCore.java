@@ -143,11 +143,11 @@ public final class KvCore {
     // ---- leases --------------------------------------------------------------------------------------------------
 
     private GrantLeaseResponse.Builder grant(GrantLeaseRequest request, KvCaller caller, long nowNanos) {
-        if (state.leases.byId.size() >= KvLimits.LEASES_MAX) {
+        if (state.leases.byId.size() >= settings.leasesMax()) {
             throw KvLimits.error(
                     ErrorCode.STORE_FULL,
-                    "the store has " + KvLimits.LEASES_MAX
-                            + " leases, which is the limit; revoke some, or share one among several keys");
+                    "the store has reached its limit of " + settings.leasesMax()
+                            + " leases; revoke some, or share one among several keys");
         }
         ChangeBuilder builder = newChange(caller);
         StoredLease lease = StoredLease.newBuilder()

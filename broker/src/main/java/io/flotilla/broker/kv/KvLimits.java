@@ -24,7 +24,6 @@ public final class KvLimits {
     public static final int PAGE_BYTES = 1 << 20;
 
     static final int PAGE_ENTRIES_MAX = 1_000;
-    static final int LEASES_MAX = 10_000;
     static final int LEASE_KEYS_MAX = 1_000;
     static final int TTL_MS_DEFAULT = 10_000;
     static final int SEQUENCE_DIGITS = 19;

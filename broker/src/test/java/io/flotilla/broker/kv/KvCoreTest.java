@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class KvCoreTest {
-    private final KvFixture store = new KvFixture(new KvSettings(65_536, 16_384));
+    private final KvFixture store = new KvFixture(new KvSettings(65_536, 16_384, 1L << 30));
 
     @Test
     void aRejectedOperationLeavesTheWholeTransactionUnapplied() {
@@ -92,6 +92,21 @@ class KvCoreTest {
         assertThat(first.getMore()).isTrue();
         assertThat(describe(rest)).containsExactly("/b=old", "/d=old");
         assertThat(rest.getMore()).isFalse();
+    }
+
+    @Test
+    void aLeaderWithASmallHeapLoadsAllLeasesButGrantsFewer() {
+        var small = new KvFixture(new KvSettings(65_536, 16_384, 32 << 10));
+        store.grant(1_000);
+        store.grant(1_000);
+        long third = store.grant(9_000);
+        small.log.putAll(store.log);
+        small.failOver();
+
+        assertThat(small.keepAlive(third, ALICE).getTtlMs()).isEqualTo(9_000);
+        assertThatThrownBy(() -> small.grant(1_000)).hasMessageContaining("limit of 2 leases");
+        small.passMs(2_000);
+        assertThat(small.grant(1_000)).isGreaterThan(third);
     }
 
     @Test

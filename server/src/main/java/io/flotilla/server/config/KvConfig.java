@@ -12,7 +12,8 @@ public record KvConfig(KvSettings store, int replicationFactor) {
         return new KvConfig(
                 new KvSettings(
                         HeapDefaults.of(properties, ServerKey.KV_MAX_BYTES, 8),
-                        HeapDefaults.of(properties, ServerKey.KV_HISTORY_MAX_BYTES, 32)),
+                        HeapDefaults.of(properties, ServerKey.KV_HISTORY_MAX_BYTES, 32),
+                        Runtime.getRuntime().maxMemory()),
                 properties.number(ServerKey.KV_REPLICATION_FACTOR));
     }
 }

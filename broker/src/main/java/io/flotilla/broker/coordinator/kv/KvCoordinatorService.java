@@ -40,11 +40,10 @@ import org.jspecify.annotations.Nullable;
 public final class KvCoordinatorService implements MetadataListener {
     public static final InternalTopic TOPIC = new InternalTopic(InternalTopics.KV, "key", FeatureRange.KV);
 
-    private static final int WAITING_MAX = 50_000;
-
     private final CoordinatorRuntime.Ports ports;
     private final CoordinatorRuntime<KvStateMachine> runtime;
     private final Authorizer authorizer;
+    private final long waitingMax;
     private final LongAdder expiredLeases = new LongAdder();
 
     /** @param waiting the watches and lock requests that wait for a change */
@@ -53,6 +52,7 @@ public final class KvCoordinatorService implements MetadataListener {
     public KvCoordinatorService(CoordinatorRuntime.Ports ports, KvSettings settings, Authorizer authorizer) {
         this.ports = ports;
         this.authorizer = authorizer;
+        this.waitingMax = settings.waitingMax();
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 log -> new KvStateMachine(settings, log, ports.clock(), expiredLeases, this::onDeadlineChanged),
@@ -131,10 +131,10 @@ public final class KvCoordinatorService implements MetadataListener {
             KvResponse result;
             try {
                 authorizer.requireReady(caller.principal());
-                if (mayWait && request.getWaitMs() > 0 && state.waiting.size() >= WAITING_MAX) {
+                if (mayWait && request.getWaitMs() > 0 && state.waiting.size() >= waitingMax) {
                     return CoordinatorResult.rejected(FlotillaError.notApplied(
                             ErrorCode.OVERLOADED,
-                            WAITING_MAX + " watches and lock requests are waiting, which is the limit; retry later"));
+                            waitingMax + " watches and lock requests are waiting, which is the limit; retry later"));
                 }
                 result = state.core.handle(request, caller, nowNanos);
             } catch (FlotillaException e) {

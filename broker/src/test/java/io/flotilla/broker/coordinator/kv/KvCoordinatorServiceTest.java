@@ -27,7 +27,7 @@ class KvCoordinatorServiceTest {
 
     private final RuntimeFixture broker = new RuntimeFixture(KvCoordinatorService.TOPIC);
     private final KvCoordinatorService store =
-            new KvCoordinatorService(broker.ports(), new KvSettings(1 << 20, 1 << 20), Authorizer.DISABLED);
+            new KvCoordinatorService(broker.ports(), new KvSettings(1 << 20, 1 << 20, 1 << 20), Authorizer.DISABLED);
 
     KvCoordinatorServiceTest() {
         broker.listen(store).atFeatureLevel(FeatureRange.KV).elect(1);
@@ -67,6 +67,21 @@ class KvCoordinatorServiceTest {
         put("/a");
 
         assertThat(result(poll).getPoll().getEventsList()).hasSize(1);
+    }
+
+    @Test
+    void theHeapLimitsWaitingPolls() {
+        var poll = request()
+                .setWaitMs(WAIT_MS)
+                .setPoll(PollChanges.newBuilder().setKey("/a").setAfterRevision(put("/other")));
+        for (int i = 0; i < 128; i++) {
+            assertThat(send(poll)).isNotDone();
+        }
+
+        var rejected = send(poll);
+
+        assertThat(rejected).isCompletedExceptionally();
+        assertThatThrownBy(rejected::join).hasMessageContaining("128 watches");
     }
 
     private void assertWaitsForConfirmation(KvRequest.Builder request) {
