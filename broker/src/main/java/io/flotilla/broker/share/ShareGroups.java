@@ -48,6 +48,12 @@ public final class ShareGroups {
     private final Predicate<String> isConsumerGroup;
     private MetadataImage image = MetadataImage.EMPTY;
 
+    /**
+     * Whether an unknown group may be one that this coordinator deleted as unused. Its expired members must then be
+     * told to rejoin, because GROUP_ID_NOT_FOUND is fatal to librdkafka.
+     */
+    private boolean hasEvicted;
+
     /** @param quota shared with the consumer groups; share partitions count as offsets */
     public ShareGroups(GroupQuota quota, Predicate<String> isConsumerGroup) {
         this.store = new ShareGroupStore(quota);
@@ -87,6 +93,7 @@ public final class ShareGroups {
         });
         if (quota.groups().used() > quota.groups().limit() / 2) {
             groupIds().stream().filter(this::isUnused).forEach(group -> {
+                hasEvicted = true;
                 members.onDeleted(group);
                 store.writeGroup(group, false);
             });
@@ -122,9 +129,10 @@ public final class ShareGroups {
             int sessionTimeoutMs,
             EventTime now) {
         boolean mayCreate = members.readmits(group, now.nanos()) || heartbeat.epoch() == 0;
-        Optional<FlotillaError> error = contains(group)
-                ? Optional.empty()
-                : mayCreate ? checkNew(group, List.of()) : Optional.of(ShareErrors.notFound(group));
+        if (!contains(group) && !mayCreate) {
+            return reject(hasEvicted ? ShareMembers.unknownMember(group, heartbeat) : ShareErrors.notFound(group));
+        }
+        Optional<FlotillaError> error = contains(group) ? Optional.empty() : checkNew(group, List.of());
         if (error.isPresent()) {
             return reject(error.get());
         }

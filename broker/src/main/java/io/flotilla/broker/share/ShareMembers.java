@@ -110,9 +110,7 @@ public final class ShareMembers {
 
     private Optional<FlotillaError> checkUnknown(String name, Group group, ShareHeartbeat heartbeat, long nowNanos) {
         if (heartbeat.epoch() != 0 && !readmits(name, nowNanos)) {
-            return Optional.of(FlotillaError.notApplied(
-                    ErrorCode.UNKNOWN_MEMBER_ID,
-                    "share group '" + name + "' has no member " + heartbeat.member() + "; rejoin with epoch 0"));
+            return Optional.of(unknownMember(name, heartbeat));
         } else if (heartbeat.epoch() == ShareHeartbeat.LEAVE) {
             return Optional.empty();
         } else if (group.members.size() >= MEMBERS_MAX) {
@@ -121,6 +119,12 @@ public final class ShareMembers {
                     "share group '" + name + "' has the maximum of " + MEMBERS_MAX + " members; use fewer consumers"));
         }
         return heartbeat.topics() == null ? Optional.of(RESEND) : Optional.empty();
+    }
+
+    static FlotillaError unknownMember(String name, ShareHeartbeat heartbeat) {
+        return FlotillaError.notApplied(
+                ErrorCode.UNKNOWN_MEMBER_ID,
+                "share group '" + name + "' has no member " + heartbeat.member() + "; rejoin with epoch 0");
     }
 
     private static Optional<FlotillaError> checkEpoch(ShareMember member, int epoch) {

@@ -82,6 +82,19 @@ class ShareMembersTest {
     }
 
     @Test
+    void expiredMemberIsToldToRejoinAfterTheCoordinatorHasEvictedItsGroup() {
+        assertThat(heartbeat("a", 1, null).error().code()).isEqualTo(ErrorCode.GROUP_ID_NOT_FOUND);
+        int epoch = heartbeat("a", 0, JOBS).value().epoch();
+        groups.tick(new EventTime(groups.nextDeadlineNanos(), 0));
+        quota.groups().add(quota.groups().limit() / 2);
+        groups.topicsChanged(ShareFixture.image(2));
+
+        assertThat(heartbeat("a", epoch, null).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(groups.contains(GROUP)).isFalse();
+        assertThat(partitions(heartbeat("a", 0, JOBS))).containsExactly(0, 1);
+    }
+
+    @Test
     void fullGroupRejectsOnlyNewMembers() {
         IntStream.range(0, ShareMembers.MEMBERS_MAX).forEach(i -> heartbeat("m" + i, 0, JOBS));
 
