@@ -52,7 +52,7 @@ final class ShareEngine {
                 base.image);
         SharePeers peers = (broker, request, timeoutMs) -> method.call(
                 broker, request.setClusterId(base.image.get().clusterId()).build(), timeoutMs);
-        this.router = new ShareRouter(offsetsTopic, groups.offsetsPartitions, peers, base.image);
+        this.router = new ShareRouter(offsetsTopic, groups.offsetsPartitions, peers, base.image, base.ports.lookups());
         this.partitions = new SharePartitionManager(
                 new SharePorts(
                         base.config.nodeId(),

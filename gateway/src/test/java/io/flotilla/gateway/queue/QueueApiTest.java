@@ -308,7 +308,8 @@ class QueueApiTest {
                         null,
                         null,
                         (broker, request, timeoutMs) -> leaders.get(broker).call(request.build(), timeoutMs),
-                        () -> image),
+                        () -> image,
+                        loop),
                 Authorizer.DISABLED);
     }
 }
