@@ -347,7 +347,8 @@ public final class PartitionLog {
 
     private long truncateSegments(long offset) {
         view = newView();
-        var cut = Truncation.at(segments, offset);
+        var indexed = Truncation.usingIndex(segments, offset);
+        var cut = producers.isUnaffectedByTruncation(indexed.end()) ? indexed : Truncation.at(segments, offset);
         if (cut.end() < logStart) {
             return resetTo(cut.end());
         }
@@ -387,6 +388,7 @@ public final class PartitionLog {
                 : ProducerState.decode(
                         producerSnapshot.duplicate(), storage.config().producers());
         if (adopted != null) {
+            adopted.setSnapshotOffset(offset);
             setProducers(adopted);
             storage.health().runOrFail(() -> {
                 DirectoryHealth.runIfSpace(() -> IndexFiles.writeSnapshot(storage, offset, adopted));

@@ -80,6 +80,7 @@ public final class ProducerStateLoader {
                         ? null
                         : ProducerState.decode(bytes, storage.config().producers());
                 if (state != null) {
+                    state.setSnapshotOffset(offset.getAsLong());
                     return new Snapshot(offset.getAsLong(), state);
                 }
             }

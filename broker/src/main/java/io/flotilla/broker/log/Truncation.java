@@ -17,15 +17,35 @@ import java.nio.ByteBuffer;
  * @param newestOffset base offset of the first batch with that timestamp
  */
 record Truncation(LogSegment segment, long end, int position, long newestMs, long newestOffset) {
+    /** Validates the segment's headers from its start, as a replay of them requires. */
     static Truncation at(LogSegments segments, long offset) {
+        return find(segments, offset, false);
+    }
+
+    /** Like {@link #at}, but skips the headers that the index makes unnecessary, which may not be in the page cache. */
+    static Truncation usingIndex(LogSegments segments, long offset) {
+        try {
+            return find(segments, offset, true);
+        } catch (CorruptLogException e) { // an index that was rebuilt from corrupt headers gives a wrong offset
+            return at(segments, offset);
+        }
+    }
+
+    private static Truncation find(LogSegments segments, long offset, boolean useIndex) {
         var segment = segments.from(offset).get(0);
         if (offset <= segment.baseOffset()) {
             return new Truncation(segment, offset, 0, LogSegment.NO_TIMESTAMP, -1);
         }
         long newestMs = LogSegment.NO_TIMESTAMP;
         long newestOffset = -1;
-        var cursor = new BatchCursor(segment.file(), 0, segment.sizeBytes());
+        int start = 0;
         long expected = segment.baseOffset();
+        if (useIndex) {
+            var index = segment.index();
+            start = index.positionBeforeMaxTimestamp(offset - segment.baseOffset());
+            expected += start == 0 ? 0 : index.offsetAtOrBefore(start);
+        }
+        var cursor = new BatchCursor(segment.file(), start, segment.sizeBytes());
         long before = expected;
         while (cursor.advance()) {
             var batch = cursor.batch();

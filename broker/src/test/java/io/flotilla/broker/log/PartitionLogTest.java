@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.isr.EpochEnd;
 import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogTruncatedException;
 import io.flotilla.broker.log.segment.TimestampedOffset;
 import io.flotilla.model.disk.DiskException;
@@ -206,6 +207,30 @@ class PartitionLogTest {
         assertThat(log.durableEnd()).isEqualTo(2);
         world.sync();
         assertThat(log.durableEnd()).isEqualTo(5);
+    }
+
+    @Test
+    void truncationReadsTheStartOfTheSegmentOnlyToRebuildProducerState() {
+        for (int offset = 0; offset < 15; offset++) {
+            world.append(0, offset == 12 ? Batches.from(7, 0, 0, 1) : Batches.at(offset));
+        }
+        world.sync();
+        world.disk.flipBit("p/" + LogFileNames.name(0, LogFileNames.SEGMENT), 0, 0);
+
+        assertThat(log.truncateTo(14)).isEqualTo(14);
+        assertThatThrownBy(() -> log.truncateTo(12)).isInstanceOf(CorruptLogException.class);
+        assertThat(log.logEnd()).isEqualTo(14);
+    }
+
+    @Test
+    void truncationFindsTheFirstBatchWithTheLargestRemainingTimestamp() {
+        for (long timestampMs : new long[] {1, 2, 3, 4, 50, 5, 6, 7, 50, 8, 9, 10, 11, 12, 99}) {
+            world.append(0, Batches.at(timestampMs));
+        }
+
+        log.truncateTo(14);
+
+        assertThat(log.view().maxTimestamp(14)).hasValue(new TimestampedOffset(4, 50, 0));
     }
 
     @Test

@@ -64,6 +64,9 @@ public final class ProducerState {
 
     private volatile boolean hasEvicted;
 
+    /** Guarded by this. No batch or marker of an evicted entry starts above this offset. */
+    private long lastEvictedOffset = -1;
+
     public ProducerState(ProducerLimits limits) {
         this.limits = limits;
     }
@@ -372,6 +375,7 @@ public final class ProducerState {
         producers.removeIf(entry -> {
             boolean evicts = !entry.hasOpenTransaction() && matches.test(entry);
             if (evicts) {
+                lastEvictedOffset = Math.max(lastEvictedOffset, entry.lastBaseOffset());
                 charge(entry.owner(), -entry.heapBytes());
             }
             return evicts;
@@ -383,9 +387,14 @@ public final class ProducerState {
         return before - producers.size();
     }
 
-    /** Whether truncating to {@code logEnd} needs no rebuild. */
+    /** Tells a decoded state the offset of its snapshot, below which all its evicted producers wrote. */
+    public synchronized void setSnapshotOffset(long offset) {
+        lastEvictedOffset = Math.min(lastEvictedOffset, offset - 1);
+    }
+
+    /** Whether truncating to {@code logEnd} removes no batch of a producer, even an evicted one. */
     public synchronized boolean isUnaffectedByTruncation(long logEnd) {
-        return !hasEvicted && producers.stream().allMatch(entry -> entry.lastBaseOffset() < logEnd);
+        return lastEvictedOffset < logEnd && producers.stream().allMatch(entry -> entry.lastBaseOffset() < logEnd);
     }
 
     public synchronized void forEach(BiConsumer<Long, ProducerStateEntry> visitor) {
@@ -471,6 +480,7 @@ public final class ProducerState {
         }
         var state = new ProducerState(limits);
         state.hasEvicted = (first & 1) != 0;
+        state.lastEvictedOffset = state.hasEvicted ? Long.MAX_VALUE : -1;
         state.lastMarkerOffset = transactions ? bytes.getLong() : -1;
         try {
             while (bytes.hasRemaining()) {

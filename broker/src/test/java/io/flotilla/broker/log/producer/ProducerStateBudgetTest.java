@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.log.Batches;
 import io.flotilla.broker.log.LogConfig;
 import io.flotilla.broker.log.LogOnDisk;
+import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.TransactionalBatches;
 import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.model.call.CallContext;
@@ -173,6 +174,46 @@ class ProducerStateBudgetTest {
         assertThat(budget.usedBytes()).isEqualTo(60L * ProducerStateEntry.HEAP_BYTES);
         copy.log.truncateFullyAndStartAt(500);
         assertThat(budget.usedBytes()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void truncationAboveTheExpiredProducersDoesNotReplayTheLog(boolean restart) {
+        PartitionLog log = logWithExpiredProducer(restart);
+        long end = log.appendAsLeader(first(2), 0, nowMs).lastOffset() + 1;
+        log.appendAsLeader(Batches.ofBytes(100), 0, nowMs);
+        ProducerState before = log.producers();
+
+        log.truncateTo(end);
+
+        assertThat(log.producers()).isSameAs(before);
+        assertThat(log.producers().check(Batches.view(first(2))))
+                .isEqualTo(new SequenceCheckResult.Duplicate(end - 1, end - 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void truncatingABatchOfAnExpiredProducerRestoresItsEarlierOnes(boolean restart) {
+        PartitionLog log = logWithExpiredProducer(restart);
+
+        log.truncateTo(1);
+
+        assertThat(log.producers().check(Batches.view(first(1)))).isEqualTo(new SequenceCheckResult.Duplicate(0, 0));
+    }
+
+    /** Producer 1 wrote offsets 0 and 1, and expired before the snapshots were taken. */
+    private PartitionLog logWithExpiredProducer(boolean restart) {
+        var world = new LogOnDisk(new LogConfig(2_000, 200, budget.limits()));
+        world.append(0, first(1), Batches.from(1, 0, 1, 1));
+        budget.removeIdle(2 * DAY_MS);
+        LongStream.range(0, 50).forEach(i -> world.append(0, Batches.ofBytes(100)));
+        world.sync();
+        if (restart) {
+            world.log.close();
+            world.open(world.disk);
+        }
+        assertThat(world.log.producers().size()).isZero();
+        return world.log;
     }
 
     @Test
