@@ -6,6 +6,7 @@ import io.flotilla.broker.log.producer.ProducerStateBudget;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.sim.check.AckedRecord;
+import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.check.StoredRecord;
 import io.flotilla.sim.client.ClientContext;
@@ -15,6 +16,7 @@ import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
 import io.flotilla.sim.node.NodeWiring;
+import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.Trace;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
@@ -110,6 +112,16 @@ class ProducerEvictionTest {
             }
         }
         assertThat(usedMax).isLessThanOrEqualTo(BUDGET.bytesMax());
+        cluster.machines().forEach(node -> node.replicas().forEach(this::assertKnowsRecentProducers));
+    }
+
+    /** Less than the minimum idle time, for which replication and recovery need not wait. */
+    private void assertKnowsRecentProducers(ReplicaView replica) {
+        long sinceMs = OsProcess.WALL_MS + world.nowNanos() / World.MS - BUDGET.idleMinMs() / 4;
+        replica.log()
+                .ifPresent(log -> assertThat(replica.stored().batches())
+                        .filteredOn(batch -> batch.view().appendTimeMs() > sinceMs)
+                        .allMatch(batch -> log.producers().entry(batch.producerId()) != null, "has a known producer"));
     }
 
     private List<ProducerStateBudget> budgets() {
