@@ -88,6 +88,9 @@ public final class Partition implements FollowerPartition {
     private ReplicaRole role;
     private volatile PartitionStatus status;
 
+    /** The leader's metadata as of {@link #status}; null in other roles. */
+    private volatile @Nullable CommittedPartition committedAsLeader;
+
     /** Corruption was found after recovery, so the log's in-memory state still covers offsets above it. */
     private boolean corruptSinceRecovery;
 
@@ -153,6 +156,13 @@ public final class Partition implements FollowerPartition {
         return context.space().hasRoomFor(use, 0)
                 ? Optional.empty()
                 : Optional.of(context.errors().noSpace(context.space().lowSpaceMessage()));
+    }
+
+    /** The error for an acks=all write, if this replica led below min ISR in a recent loop iteration. Any thread. */
+    public Optional<FlotillaError> checkMinIsr() {
+        return Optional.ofNullable(committedAsLeader)
+                .filter(CommittedPartition::belowMinIsr)
+                .map(context.errors()::notEnoughReplicas);
     }
 
     /** The leader's state, for the simulator's checks; empty in other roles. Loop thread only. */
@@ -299,6 +309,7 @@ public final class Partition implements FollowerPartition {
         syncs.end();
         role = new InactiveReplica(next, role.leaderEpoch(), role.highWatermark(), () -> error);
         status = role.status();
+        committedAsLeader = null;
         publishCommittedLog();
     }
 
@@ -681,6 +692,8 @@ public final class Partition implements FollowerPartition {
     private void publishStatus() {
         PartitionStatus before = status;
         status = role.status();
+        committedAsLeader =
+                role instanceof LeaderReplica leader ? leader.state().committed() : null;
         int isrGrowth = status.isrGrowthSince(before);
         if (isrGrowth != 0) {
             context.services().listener().onIsrResized(isrGrowth);

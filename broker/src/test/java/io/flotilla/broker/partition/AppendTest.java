@@ -130,6 +130,25 @@ class AppendTest {
     }
 
     @Test
+    void onlyALeaderBelowMinIsrFailsTheCheckBeforeAnAppend() {
+        assertThat(PartitionFixture.synced().leads(1, 2).partition.checkMinIsr())
+                .isEmpty();
+        var alone = PartitionFixture.synced().leads(1);
+        assertThat(alone.partition.checkMinIsr()).isPresent();
+        alone.follows(2, EPOCH + 1);
+        assertThat(alone.partition.checkMinIsr()).isEmpty();
+    }
+
+    @Test
+    void stoppedReplicaDoesNotClaimThatItsTopicIsGone() {
+        var partition = PartitionFixture.synced().leads(1, 2, 3);
+        partition.partition.stop(() -> {});
+        var ack = partition.produce(Acks.ALL, 1);
+        assertThat(ack.code()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+        assertThat(ack.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+    }
+
+    @Test
     void fullQueueRejectsImmediately() {
         var partition = PartitionFixture.synced().leads(1, 2, 3);
         for (int i = 0; i < 64; i++) {

@@ -50,8 +50,8 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     /** Set if this leader was isolated (R13) when the current attempt to load began. */
     private @Nullable FlotillaError isolation;
 
-    /** Set while a reload waits for disk space, without which the next append would fail too. */
-    private @Nullable FlotillaError noSpace;
+    /** Set while a reload waits for disk space or min ISR, without which the next append would fail too. */
+    private @Nullable FlotillaError unwritable;
 
     private long reloadAtNanos = NEVER;
     private long backoffNanos = BACKOFF_NANOS_MIN;
@@ -98,12 +98,18 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     /**
      * Runs an operation, and completes the callback on the loop once the state that it saw is committed. Rejects it
      * while the shard is loading, or has too many pending writes. An operation without records also waits for a
-     * confirmation of leadership (R15); for any other, the commit is that confirmation.
+     * confirmation of leadership (R15); for any other, the commit is that confirmation. Neither is possible below min
+     * ISR, so the operation is then rejected before it can change the state.
      */
     public <R> void submit(Function<S, CoordinatorResult<R>> operation, ResultCallback<R> callback) {
         S state = stateMachine;
         if (state == null || queue.isFull()) {
             callback.onFailure(state == null ? notLoaded() : errors.overloaded());
+            return;
+        }
+        Optional<FlotillaError> belowMinIsr = checkMinIsr();
+        if (belowMinIsr.isPresent()) {
+            callback.onFailure(belowMinIsr.get());
             return;
         }
         CoordinatorResult<R> result = operation.apply(state);
@@ -124,6 +130,14 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
      */
     public Optional<FlotillaError> checkSpace(SpaceUse use) {
         return log.checkSpace(use).map(errors::noSpace);
+    }
+
+    private Optional<FlotillaError> checkMinIsr() {
+        return log.checkMinIsr().map(errors::belowMinIsr);
+    }
+
+    private @Nullable FlotillaError checkWritable() {
+        return checkSpace(SpaceUse.INTERNAL_LEADER).or(this::checkMinIsr).orElse(null);
     }
 
     /** Runs an action on the state machine, or passes a retriable error to {@code otherwise}. */
@@ -185,8 +199,8 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
 
     /** An isolated leader cannot finish loading, and clients retry COORDINATOR_LOAD_IN_PROGRESS on the same broker. */
     private FlotillaError notLoaded() {
-        if (noSpace != null) {
-            return noSpace;
+        if (unwritable != null) {
+            return unwritable;
         }
         return isolation == null ? errors.loading() : isolation;
     }
@@ -254,12 +268,12 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     /** The state machine has applied records that the log may not have, so it cannot be used any longer. */
     private void onAppendFailed(FlotillaError cause) {
         long nowNanos = clock.nanos();
-        // A successful load does not reset the backoff, because appends may keep failing, as below min ISR.
+        // A successful load does not reset the backoff, because appends may keep failing.
         if (nowNanos - lastFailedAppendNanos > BACKOFF_RESET_NANOS) {
             backoffNanos = BACKOFF_NANOS_MIN;
         }
         lastFailedAppendNanos = nowNanos;
-        noSpace = checkSpace(SpaceUse.INTERNAL_LEADER).orElse(null);
+        unwritable = checkWritable();
         loadStartNanos = nowNanos;
         LOG.warn("Reloading {} from {} after a failed append: {}", id.keys(), id, cause);
         unloadAndRetry();
@@ -315,10 +329,10 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         if (stopped) {
             return false;
         }
-        if (noSpace != null) {
-            noSpace = checkSpace(SpaceUse.INTERNAL_LEADER).orElse(null);
+        if (unwritable != null) {
+            unwritable = checkWritable();
         }
-        if (noSpace == null && reloadAtNanos != NEVER && nowNanos - reloadAtNanos >= 0) {
+        if (unwritable == null && reloadAtNanos != NEVER && nowNanos - reloadAtNanos >= 0) {
             load();
         }
         S state = stateMachine;

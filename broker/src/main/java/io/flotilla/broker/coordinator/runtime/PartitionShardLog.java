@@ -117,6 +117,11 @@ public final class PartitionShardLog implements ShardLog {
     }
 
     @Override
+    public Optional<FlotillaError> checkMinIsr() {
+        return partition.get().flatMap(Partition::checkMinIsr);
+    }
+
+    @Override
     public void deleteBefore(long offset) {
         var params = new DeleteRecordsParams(offset, clock.nanos() + CONFIRM_WAIT_NANOS);
         partition.get().ifPresent(found -> found.deleteRecords(params, ResultCallback.of(start -> {}, error -> {})));

@@ -25,6 +25,13 @@ final class ShardErrors {
         return withCode(ErrorCode.COORDINATOR_NOT_AVAILABLE, cause).withRetryAfterMs(cause.retryAfterMs());
     }
 
+    FlotillaError belowMinIsr(FlotillaError cause) {
+        return FlotillaError.notApplied(
+                        ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                        "the coordinator for " + id + " is unavailable: " + cause.message())
+                .withRetryAfterMs(RETRY_AFTER_MS);
+    }
+
     FlotillaError overloaded() {
         return FlotillaError.notApplied(ErrorCode.OVERLOADED, "too many pending writes to " + id + "; retry later")
                 .withRetryAfterMs(RETRY_AFTER_MS);
@@ -33,11 +40,8 @@ final class ShardErrors {
     /** Maps a failed append to the error code that Kafka's coordinators return. The outcome is unchanged. */
     FlotillaError afterAppend(FlotillaError error) {
         return switch (error.code()) {
-            case NOT_LEADER_OR_FOLLOWER,
-                    LEADER_NOT_AVAILABLE,
-                    FENCED_LEADER_EPOCH,
-                    KAFKA_STORAGE_ERROR,
-                    UNKNOWN_TOPIC_OR_PARTITION -> withCode(ErrorCode.NOT_COORDINATOR, error);
+            case NOT_LEADER_OR_FOLLOWER, LEADER_NOT_AVAILABLE, FENCED_LEADER_EPOCH, KAFKA_STORAGE_ERROR ->
+                withCode(ErrorCode.NOT_COORDINATOR, error);
             case NOT_ENOUGH_REPLICAS, REQUEST_TIMED_OUT, UNKNOWN_LEADER_EPOCH ->
                 withCode(ErrorCode.COORDINATOR_NOT_AVAILABLE, error);
             default -> error;

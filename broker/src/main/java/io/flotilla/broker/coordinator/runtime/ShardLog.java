@@ -49,6 +49,9 @@ public interface ShardLog {
     /** The error for a write of this kind, if the log directory has too little space for it. */
     Optional<FlotillaError> checkSpace(SpaceUse use);
 
+    /** The error for any write, if the partition is below min ISR. */
+    Optional<FlotillaError> checkMinIsr();
+
     /** Advances the log start offset to a committed offset. A failure is not reported. */
     void deleteBefore(long offset);
 

@@ -279,9 +279,10 @@ public final class PartitionErrors {
                 .withRetryAfterMs(LONG_BACKOFF_MS);
     }
 
+    /** A shutdown or reassignment also stops a replica, so only the metadata can tell that the topic is deleted. */
     public FlotillaError stopped() {
-        return notApplied(
-                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "partition " + partition + " is no longer on this broker");
+        return notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "partition " + partition + " is no longer on this broker")
+                .withRetryAfterMs(SHORT_BACKOFF_MS);
     }
 
     public FlotillaError staleBroker(FollowerStream from) {

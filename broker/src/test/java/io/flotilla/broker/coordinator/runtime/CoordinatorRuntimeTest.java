@@ -298,6 +298,40 @@ class CoordinatorRuntimeTest {
     }
 
     @Test
+    void belowMinIsrWritesAreRejectedBeforeTheyRunAndUncheckedReadsGoOn() {
+        increment();
+        log.fallBelowMinIsr();
+
+        FlotillaError error = increment().error();
+        Response<Integer> read = broker.call(response -> runtime.withShard(
+                "a", shard -> shard.submitUnchecked(counters -> counters.get("a"), response), response::onFailure));
+
+        assertThat(instances.get(0).events).containsExactly("loaded");
+        assertThat(error.code()).isEqualTo(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+        assertThat(error.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(read.result()).isEqualTo(1);
+        log.acceptAppends();
+        assertThat(increment().result()).isEqualTo(2);
+    }
+
+    @Test
+    void reloadAfterATimersWriteWaitsForMinIsr() {
+        submit(counters -> {
+            counters.resetAtNanos = broker.clock.nanos() + 1_000_000_000L;
+            return counters.set("a", 7);
+        });
+        log.fallBelowMinIsr();
+        broker.advanceMs(30_000);
+
+        assertThat(instances).hasSize(1);
+        assertThat(increment().error().message()).contains("1 in-sync replica");
+
+        log.acceptAppends();
+        broker.advanceMs(200);
+        assertThat(get().result()).isEqualTo(7);
+    }
+
+    @Test
     void reloadsBackOffWhileAppendsKeepFailing() {
         log.rejectAppends(BELOW_MIN_ISR);
         for (int i = 0; i < 100; i++) {

@@ -40,6 +40,7 @@ public final class ScriptedLog implements ShardLog {
     private long end;
     private long highWatermark;
     private boolean held;
+    private boolean belowMinIsr;
     private Optional<FlotillaError> rejection = Optional.empty();
     private Optional<FlotillaError> boundsError = Optional.empty();
     private int appends;
@@ -100,7 +101,14 @@ public final class ScriptedLog implements ShardLog {
         rejection = Optional.of(error);
     }
 
+    /** Unlike {@link #rejectAppends}, the shard can see this before it appends. */
+    void fallBelowMinIsr() {
+        belowMinIsr = true;
+        rejectAppends(FlotillaError.notApplied(ErrorCode.NOT_ENOUGH_REPLICAS, "1 in-sync replica"));
+    }
+
     void acceptAppends() {
+        belowMinIsr = false;
         rejection = Optional.empty();
     }
 
@@ -183,6 +191,11 @@ public final class ScriptedLog implements ShardLog {
     @Override
     public Optional<FlotillaError> checkSpace(SpaceUse use) {
         return rejection.filter(error -> error.code() == ErrorCode.KAFKA_STORAGE_ERROR);
+    }
+
+    @Override
+    public Optional<FlotillaError> checkMinIsr() {
+        return belowMinIsr ? rejection : Optional.empty();
     }
 
     @Override

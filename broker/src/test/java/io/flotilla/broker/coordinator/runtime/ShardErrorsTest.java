@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ShardErrorsTest {
     @Test
     void anAppendToAStoppedReplicaSendsTheClientToAnotherCoordinator() {
-        var stopped = FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "stopped");
+        var stopped = FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped");
 
         assertThat(new ShardErrors(new ShardId(
                                 new InternalTopic("__counters", "counter", 0),
