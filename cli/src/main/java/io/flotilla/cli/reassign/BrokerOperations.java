@@ -73,7 +73,9 @@ final class BrokerOperations {
         Runnable restoreThrottle = applyThrottle(cordoned, plan);
         int status = run(cordoned, plan, Integer.MAX_VALUE);
         restoreThrottle.run();
-        return throttle == null ? status : Math.max(status, new ReassignmentRun(admin, plan, out).verify(true));
+        return throttle == null
+                ? status
+                : Math.max(status, new ReassignmentRun(admin, plan, cordoned.topicIds(), out).verify(true));
     }
 
     int decommission(int broker) throws IOException, CommandFailure {
@@ -121,7 +123,7 @@ final class BrokerOperations {
         Runnable restoreThrottle = applyThrottle(cluster, plan);
         if (!cluster.ongoing().isEmpty()) {
             say("waiting for " + cluster.ongoing().size() + " reassignments that are in progress");
-            new ReassignmentRun(admin, cluster.ongoing(), out).await();
+            new ReassignmentRun(admin, cluster.ongoing(), cluster.topicIds(), out).await();
             cluster = new ClusterAssignments(admin);
             plan = cluster.rebalance();
         }
@@ -169,18 +171,17 @@ final class BrokerOperations {
             throws IOException {
         Map<TopicPartition, List<Integer>> unstarted = new TreeMap<>(plan);
         unstarted.entrySet().removeAll(cluster.ongoing().entrySet());
-        return new ReassignmentRun(admin, plan, out).runToCompletion(unstarted, movesMax);
+        return new ReassignmentRun(admin, plan, cluster.topicIds(), out).runToCompletion(unstarted, movesMax);
     }
 
     private int restorePreferredLeaders() throws InterruptedException {
         List<TopicPartition> misled = ledByAnotherReplica();
         for (List<TopicPartition> batch : Lists.partition(misled, ELECTIONS_MAX)) {
             admin.electLeaders(ElectionKind.PREFERRED, batch);
-            List<String> topics =
-                    batch.stream().map(TopicPartition::topic).distinct().toList();
             for (int poll = 0;
                     poll < ELECTION_POLLS_MAX
-                            && !Collections.disjoint(batch, ledByAnotherReplica(admin.describeTopics(topics)));
+                            && !Collections.disjoint(
+                                    batch, ledByAnotherReplica(ReassignmentRun.existingTopics(admin, batch)));
                     poll++) {
                 TimeUnit.MILLISECONDS.sleep(100);
             }

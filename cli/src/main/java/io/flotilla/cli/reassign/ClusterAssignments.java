@@ -6,6 +6,7 @@ import io.flotilla.client.ClusterDescription.BrokerDescription;
 import io.flotilla.client.PartitionReassignment;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.id.TopicId;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ final class ClusterAssignments {
     private final Map<TopicPartition, List<Integer>> assigned;
 
     private final Set<TopicPartition> offline = new TreeSet<>();
+    private final Map<String, TopicId> topicIds = new TreeMap<>();
 
     ClusterAssignments(Admin admin) {
         this.brokers = admin.describeCluster().brokers();
@@ -34,6 +36,7 @@ final class ClusterAssignments {
         Map<String, TopicDescription> topics = admin.describeTopics();
         this.present = CurrentReplicas.of(topics);
         this.assigned = CurrentReplicas.afterMoves(present, moves);
+        topics.forEach((name, topic) -> topicIds.put(name, topic.id()));
         topics.forEach((name, topic) -> topic.partitions().stream()
                 .filter(partition -> partition.leader() < 0)
                 .forEach(partition -> offline.add(new TopicPartition(name, partition.partition()))));
@@ -41,6 +44,10 @@ final class ClusterAssignments {
 
     boolean isRegistered(int broker) {
         return brokers.stream().anyMatch(known -> known.id() == broker);
+    }
+
+    Map<String, TopicId> topicIds() {
+        return topicIds;
     }
 
     Map<TopicPartition, List<Integer>> assigned() {

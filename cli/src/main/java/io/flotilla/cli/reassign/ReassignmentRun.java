@@ -11,8 +11,10 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerConfigKey;
 import java.io.PrintWriter;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -31,10 +33,18 @@ final class ReassignmentRun {
 
     private final Admin admin;
     private final Map<TopicPartition, List<Integer>> targets;
+    private final Map<String, TopicId> topicIds;
     private final PrintWriter out;
 
     ReassignmentRun(Admin admin, Map<TopicPartition, List<Integer>> targets, PrintWriter out) {
+        this(admin, targets, Map.of(), out);
+    }
+
+    /** @param topicIds the topics from which the plan was computed; one that is deleted meanwhile leaves the plan */
+    ReassignmentRun(
+            Admin admin, Map<TopicPartition, List<Integer>> targets, Map<String, TopicId> topicIds, PrintWriter out) {
         this.admin = admin;
+        this.topicIds = topicIds;
         this.targets = new TreeMap<>(targets);
         this.out = out;
     }
@@ -106,7 +116,8 @@ final class ReassignmentRun {
             Map<TopicPartition, List<Integer>> batch = new TreeMap<>();
             for (int moving = now.moving(); moving < movesMax && !unstarted.isEmpty(); moving++) {
                 Map.Entry<TopicPartition, List<Integer>> next = unstarted.pollFirstEntry();
-                if (Objects.equals(first.assignment(next.getKey()), now.assignment(next.getKey()))) {
+                if (targets.containsKey(next.getKey())
+                        && Objects.equals(first.assignment(next.getKey()), now.assignment(next.getKey()))) {
                     batch.put(next.getKey(), next.getValue());
                 }
             }
@@ -177,7 +188,8 @@ final class ReassignmentRun {
     private int send(Map<TopicPartition, List<Integer>> batch) {
         int rejected = 0;
         for (OperationResult<TopicPartition> result : admin.alterPartitionReassignments(batch)) {
-            if (result.error().isPresent() && result.error().get().code() != ErrorCode.NO_REASSIGNMENT_IN_PROGRESS) {
+            if (result.error().isPresent()
+                    && isRejection(result.subject(), result.error().get().code())) {
                 rejected++;
                 out.println(result.subject() + ": " + result.error().get().code() + ": "
                         + result.error().get().message());
@@ -186,16 +198,32 @@ final class ReassignmentRun {
         return rejected;
     }
 
+    private boolean isRejection(TopicPartition partition, ErrorCode code) {
+        boolean deleted = code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && topicIds.containsKey(partition.topic());
+        return !deleted && code != ErrorCode.NO_REASSIGNMENT_IN_PROGRESS;
+    }
+
     /** Lists reassignments before replicas, so that one that completes in between is not mistaken for cancelled. */
     private ReassignmentProgress progress() {
         List<PartitionReassignment> moves = admin.listPartitionReassignments();
-        return new ReassignmentProgress(targets, CurrentReplicas.of(topics()), moves);
+        Map<String, TopicDescription> topics = topics();
+        targets.keySet().removeIf(partition -> isDeleted(partition.topic(), topics.get(partition.topic())));
+        return new ReassignmentProgress(targets, CurrentReplicas.of(topics), moves);
     }
 
-    /** The plan's topics that exist. */
+    private boolean isDeleted(String topic, @Nullable TopicDescription current) {
+        TopicId planned = topicIds.get(topic);
+        return planned != null && (current == null || !current.id().equals(planned));
+    }
+
     private Map<String, TopicDescription> topics() {
+        return existingTopics(admin, targets.keySet());
+    }
+
+    /** Describes those of the partitions' topics that exist. */
+    static Map<String, TopicDescription> existingTopics(Admin admin, Collection<TopicPartition> partitions) {
         Set<String> names = new TreeSet<>();
-        targets.keySet().forEach(partition -> names.add(partition.topic()));
+        partitions.forEach(partition -> names.add(partition.topic()));
         try {
             return admin.describeTopics(names);
         } catch (FlotillaException e) {

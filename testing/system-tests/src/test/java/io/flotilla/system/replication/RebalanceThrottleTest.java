@@ -9,12 +9,14 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.TopicResult;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,12 +34,7 @@ class RebalanceThrottleTest {
     void secondRunAppliesItsRateAndRestoresTheOperators() throws InterruptedException {
         try (cluster) {
             cluster.start(List.of(1)).createTopic(new NewTopic("orders", 2, 1));
-            try (var producer = new Producer(cluster.config(Map.of("compression.type", "none")))) {
-                for (int i = 0; i < 40; i++) {
-                    producer.send(ProducerRecord.of("orders", "key" + i, "x".repeat(200_000)))
-                            .join();
-                }
-            }
+            fill("orders");
             cluster.startInOrder(2);
             cluster.awaitReady(2);
             cluster.admin()
@@ -74,6 +71,43 @@ class RebalanceThrottleTest {
                     TIMEOUT,
                     () -> dynamicConfigs(1).isEmpty() && dynamicConfigs(2).equals(List.of(RATE + "=777")));
             cluster.stop(2);
+        }
+    }
+
+    @Test
+    @Timeout(120)
+    void drainSucceedsWhenTopicsAreDeletedOrRecreatedDuringTheirMoves() {
+        try (cluster) {
+            cluster.start(List.of(1, 2));
+            List<String> topics = List.of("deleted", "recreated");
+            for (String topic : topics) {
+                cluster.createTopic(new NewTopic(topic, 0, 0, Map.of(), Map.of(0, List.of(2), 1, List.of(2))));
+                fill(topic);
+            }
+            var drain = CompletableFuture.supplyAsync(
+                    () -> InProcessCommand.run("brokers", cluster.address(1), "--drain", "2", "--throttle", "100"));
+            Await.until(
+                    "the moves start",
+                    TIMEOUT,
+                    () -> cluster.admin().listPartitionReassignments().size() == 4);
+
+            cluster.admin().deleteTopics(List.of("recreated")).forEach(TopicResult::orThrow);
+            cluster.createTopic(new NewTopic("recreated", 1, 1));
+            cluster.admin().deleteTopics(List.of("deleted")).forEach(TopicResult::orThrow);
+
+            assertThat(drain.join().code()).as(drain.join().output()).isZero();
+            Await.until(
+                    "the throttle is removed", TIMEOUT, () -> dynamicConfigs(1).isEmpty());
+            cluster.stop(2);
+        }
+    }
+
+    private void fill(String topic) {
+        try (var producer = new Producer(cluster.config(Map.of("compression.type", "none")))) {
+            for (int i = 0; i < 40; i++) {
+                producer.send(ProducerRecord.of(topic, "key" + i, "x".repeat(200_000)))
+                        .join();
+            }
         }
     }
 
