@@ -270,6 +270,9 @@ public final class LogRecovery {
         var summary = storedSummary(segment);
         if (summary != null && trusted(summary, segment, followedAt, start)) {
             segment.restore(summary, followedAt != ACTIVE);
+            if (followedAt == ACTIVE) {
+                segment.loadFirstTimestamp();
+            }
         }
         if (followedAt == ACTIVE && segment.isIndexFileInvalid()) {
             segment.deleteIndexFile(); // written again when the segment rolls

@@ -46,6 +46,11 @@ public final class LogSegments {
         return List.copyOf(segments.subList(first, segments.size()));
     }
 
+    /** The first or last segment, for an offset outside the log. */
+    LogSegment containing(long offset) {
+        return from(offset).get(0);
+    }
+
     /** The active segment, after creating its file and the log's folder if they do not exist yet. */
     LogSegment writable() {
         var last = active();

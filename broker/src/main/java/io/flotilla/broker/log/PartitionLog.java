@@ -314,10 +314,27 @@ public final class PartitionLog {
      * truncated even if no data is (R11). {@link #durableEnd} drops immediately.
      */
     public long truncateTo(long offset) {
+        return truncate(planTruncation(offset));
+    }
+
+    /** Does no I/O. */
+    public TruncationPlan planTruncation(long offset) {
+        return new TruncationPlan(storage, segments, view, producers, offset);
+    }
+
+    /** False if the plan is of another log, or this one has changed under it. */
+    public boolean isCurrent(TruncationPlan plan) {
+        return plan.appliesTo(segments, logEnd);
+    }
+
+    /** As {@link #truncateTo}, but reads no segment if the plan is current and its read has succeeded. */
+    public long truncate(TruncationPlan plan) {
+        long offset = plan.offset();
         checkWritable();
         Invariant.check(
                 offset <= logEnd, "cannot truncate %s to %d above its end %d", storage.folder(), offset, logEnd);
-        return compaction.abortCleaningAndRun(segments, () -> truncateSegments(offset));
+        return compaction.abortCleaningAndRun(
+                segments, () -> truncateSegments(offset, isCurrent(plan) ? plan.result() : null));
     }
 
     /**
@@ -329,14 +346,14 @@ public final class PartitionLog {
         checkWritable();
         compaction.abortCleaningAndRun(segments, () -> {
             view = newView(); // cleaned segments may have been installed, and the search can throw
-            return truncateSegments(refetchOffset(firstOffset));
+            return truncateSegments(refetchOffset(firstOffset), null);
         });
     }
 
     private long refetchOffset(long firstOffset) {
         long offset = firstOffset;
         while (true) {
-            long end = Truncation.at(segments, offset).end();
+            long end = Truncation.at(segments.containing(offset), offset).end();
             var remaining = ProducerStateLoader.upTo(storage, segments.all(), end);
             offset = ProducerStateLoader.firstCleanedOpenOffset(remaining, segments.all(), logStart);
             if (offset >= end) {
@@ -345,10 +362,14 @@ public final class PartitionLog {
         }
     }
 
-    private long truncateSegments(long offset) {
+    private ProducerState producersAfter(Truncation cut, TruncationPlan.@Nullable Result planned) {
+        var rebuilt = planned == null ? null : planned.producers();
+        return rebuilt != null ? rebuilt : ProducerStateLoader.upTo(storage, segments.all(), cut.end());
+    }
+
+    private long truncateSegments(long offset, TruncationPlan.@Nullable Result planned) {
         view = newView();
-        var indexed = Truncation.usingIndex(segments, offset);
-        var cut = producers.isUnaffectedByTruncation(indexed.end()) ? indexed : Truncation.at(segments, offset);
+        var cut = planned != null ? planned.cut() : Truncation.of(segments.containing(offset), offset, producers);
         if (cut.end() < logStart) {
             return resetTo(cut.end());
         }
@@ -362,7 +383,7 @@ public final class PartitionLog {
                 indexFiles.setBytesUncovered(storage.config().indexFilesThresholdBytes()); // its index was deleted
                 epochs.truncateTo(cut.end());
                 if (!producers.isUnaffectedByTruncation(cut.end())) {
-                    setProducers(ProducerStateLoader.upTo(storage, segments.all(), cut.end()));
+                    setProducers(producersAfter(cut, planned));
                 }
                 uncommittedMarkers.truncateTo(cut.end());
                 logEnd = cut.end();

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Rebuilds producer state from the newest valid snapshot and the batches after it. */
@@ -22,10 +23,20 @@ public final class ProducerStateLoader {
 
     /** The state after all batches below {@code end}. */
     public static ProducerState upTo(LogStorage storage, List<LogSegment> segments, long end) {
+        return load(storage, segments, LogSegment::sizeBytes, end);
+    }
+
+    /** The state after a truncation of the last of these segments. Reads none of the bytes that it will remove. */
+    static ProducerState after(LogStorage storage, List<LogSegment> segments, Truncation cut) {
+        return load(storage, segments, each -> each == cut.segment() ? cut.position() : each.sizeBytes(), cut.end());
+    }
+
+    private static ProducerState load(
+            LogStorage storage, List<LogSegment> segments, ToIntFunction<LogSegment> sizes, long end) {
         var snapshot = newestSnapshot(storage, new TreeSet<>(storage.files()), end);
         var producers = snapshot == null ? new ProducerState(storage.config().producers()) : snapshot.producers();
         long from = snapshot == null ? segments.get(0).baseOffset() : snapshot.offset();
-        replay(segments, from, batch -> {
+        replay(segments, sizes, from, batch -> {
             if (batch.baseOffset() < end) {
                 producers.update(batch);
             }
@@ -48,10 +59,15 @@ public final class ProducerStateLoader {
 
     /** Visits the headers of the batches from this offset on. Transaction markers are whole and verified. */
     static void replay(List<LogSegment> segments, long from, Consumer<BatchView> visitor) {
+        replay(segments, LogSegment::sizeBytes, from, visitor);
+    }
+
+    private static void replay(
+            List<LogSegment> segments, ToIntFunction<LogSegment> sizes, long from, Consumer<BatchView> visitor) {
         for (var segment : segments) {
             if (segment.nextOffset() > from) {
                 int position = segment.index().positionAtOrBelow(from - segment.baseOffset());
-                var cursor = new BatchCursor(segment.file(), position, segment.sizeBytes());
+                var cursor = new BatchCursor(segment.file(), position, sizes.applyAsInt(segment));
                 for (long expected = segment.baseOffset(); cursor.advance(); expected = cursor.nextOffset()) {
                     if (cursor.isCorruptMarker()) {
                         throw new CorruptLogException(expected, segment + " is corrupt at byte " + cursor.position());

@@ -1,6 +1,7 @@
 package io.flotilla.broker.log;
 
 import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.broker.log.producer.ProducerState;
 import io.flotilla.broker.log.segment.BatchCursor;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogSegment;
@@ -17,22 +18,27 @@ import java.nio.ByteBuffer;
  * @param newestOffset base offset of the first batch with that timestamp
  */
 record Truncation(LogSegment segment, long end, int position, long newestMs, long newestOffset) {
+    /** Reads the whole segment only if the producer state must be rebuilt. */
+    static Truncation of(LogSegment segment, long offset, ProducerState producers) {
+        var indexed = usingIndex(segment, offset);
+        return producers.isUnaffectedByTruncation(indexed.end()) ? indexed : at(segment, offset);
+    }
+
     /** Validates the segment's headers from its start, as a replay of them requires. */
-    static Truncation at(LogSegments segments, long offset) {
-        return find(segments, offset, false);
+    static Truncation at(LogSegment segment, long offset) {
+        return find(segment, offset, false);
     }
 
     /** Like {@link #at}, but skips the headers that the index makes unnecessary, which may not be in the page cache. */
-    static Truncation usingIndex(LogSegments segments, long offset) {
+    private static Truncation usingIndex(LogSegment segment, long offset) {
         try {
-            return find(segments, offset, true);
+            return find(segment, offset, true);
         } catch (CorruptLogException e) { // an index that was rebuilt from corrupt headers gives a wrong offset
-            return at(segments, offset);
+            return at(segment, offset);
         }
     }
 
-    private static Truncation find(LogSegments segments, long offset, boolean useIndex) {
-        var segment = segments.from(offset).get(0);
+    private static Truncation find(LogSegment segment, long offset, boolean useIndex) {
         if (offset <= segment.baseOffset()) {
             return new Truncation(segment, offset, 0, LogSegment.NO_TIMESTAMP, -1);
         }

@@ -223,6 +223,21 @@ class PartitionLogTest {
     }
 
     @Test
+    void firstAppendAfterACleanRestartReadsNoSegment() {
+        var storage = new RestartableLog("restarted");
+        while (storage.log().view().sizeBytes() < 2_000) { // enough for shutdown to write an index
+            storage.log().appendAsLeader(Batches.at(1), 0, 5_000);
+        }
+        storage.log().flushForShutdown();
+        var restarted = storage.crash(new Random(1));
+        storage.takeSegmentReads();
+
+        restarted.appendAsLeader(Batches.at(2), 0, 5_000);
+
+        assertThat(storage.takeSegmentReads()).isZero();
+    }
+
+    @Test
     void truncationFindsTheFirstBatchWithTheLargestRemainingTimestamp() {
         for (long timestampMs : new long[] {1, 2, 3, 4, 50, 5, 6, 7, 50, 8, 9, 10, 11, 12, 99}) {
             world.append(0, Batches.at(timestampMs));

@@ -1,11 +1,14 @@
 package io.flotilla.broker.log;
 
 import io.flotilla.broker.log.file.DirectoryHealth;
+import io.flotilla.broker.log.file.LogFileNames;
 import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.file.UnsyncedFolders;
 import io.flotilla.broker.log.producer.ProducerLimits;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.disk.DiskFile;
 import io.flotilla.sim.disk.SimulatedDisk;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -27,6 +30,7 @@ public final class RestartableLog implements LogStorage.Checkpoint {
     private DirectoryHealth health;
     private PartitionLog log;
     private boolean checkpointFull;
+    private int segmentReads;
 
     public RestartableLog(String name) {
         disk = new SimulatedDisk(name);
@@ -47,6 +51,13 @@ public final class RestartableLog implements LogStorage.Checkpoint {
         return health;
     }
 
+    /** The number of reads of segment files since the last call. */
+    public int takeSegmentReads() {
+        int reads = segmentReads;
+        segmentReads = 0;
+        return reads;
+    }
+
     public void checkpoint() {
         checkpointed = log.offsets();
     }
@@ -60,7 +71,12 @@ public final class RestartableLog implements LogStorage.Checkpoint {
     private PartitionLog open() {
         health = new DirectoryHealth(disk.name(), failures::add);
         log = LogRecovery.open(
-                new LogStorage(disk, LogFolder.found(new UnsyncedFolders(disk), "p"), SMALL_SEGMENTS, health, this),
+                new LogStorage(
+                        new CountingDisk(),
+                        LogFolder.found(new UnsyncedFolders(disk), "p"),
+                        SMALL_SEGMENTS,
+                        health,
+                        this),
                 checkpointed);
         return log;
     }
@@ -94,5 +110,31 @@ public final class RestartableLog implements LogStorage.Checkpoint {
     @Override
     public void replace(Supplier<LogOffsets> offsets) {
         checkpointed = offsets.get();
+    }
+
+    private final class CountingDisk extends ForwardingDisk {
+        CountingDisk() {
+            super(disk);
+        }
+
+        @Override
+        public DiskFile open(String path) {
+            return counted(path, super.open(path));
+        }
+
+        @Override
+        public DiskFile create(String path) {
+            return counted(path, super.create(path));
+        }
+
+        private DiskFile counted(String path, DiskFile file) {
+            return new ForwardingFile(file) {
+                @Override
+                public int read(long position, ByteBuffer target) {
+                    segmentReads += path.endsWith(LogFileNames.SEGMENT) ? 1 : 0;
+                    return super.read(position, target);
+                }
+            };
+        }
     }
 }

@@ -93,14 +93,14 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     private CommittedPartition committed = new CommittedPartition(EPOCH, 0, List.of(), List.of(), 1);
 
     PartitionFixture(Durability durability) {
-        this(durability, new RestartableLog("disk"));
+        this(durability, new RestartableLog("disk"), null);
     }
 
-    private PartitionFixture(Durability durability, RestartableLog storage) {
+    private PartitionFixture(Durability durability, RestartableLog storage, @Nullable PartitionLoop sharedLoop) {
         this.storage = storage;
         flusher = new Flusher(syncs::add, storage.health(), () -> {});
         space = new DirectorySpace(storage.disk(), FREE_BYTES_MIN);
-        loop = new PartitionLoop(new LoopSettings(64, 64, 50 * MS), clock);
+        loop = sharedLoop != null ? sharedLoop : new PartitionLoop(new LoopSettings(64, 64, 50 * MS), clock);
         PartitionServices ports = new PartitionServices(
                 1,
                 clock,
@@ -138,7 +138,12 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     /** Crashes the broker, and restarts it on the same disk. */
     static PartitionFixture restartedFrom(PartitionFixture before) {
         before.storage.crash(new Random(7));
-        return new PartitionFixture(Durability.SYNCED, before.storage);
+        return new PartitionFixture(Durability.SYNCED, before.storage, null);
+    }
+
+    /** Another partition on the same loop. */
+    PartitionFixture neighbour() {
+        return new PartitionFixture(Durability.SYNCED, new RestartableLog("other"), loop);
     }
 
     static PartitionFixture replicated() {

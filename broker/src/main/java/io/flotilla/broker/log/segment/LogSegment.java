@@ -374,6 +374,15 @@ public final class LogSegment {
         return capped(batch.maxTimestampMs(), batch.appendTimeMs());
     }
 
+    /** Reads the header that {@link #fits} needs after {@link #restore}. If that fails, the next append reads it. */
+    public void loadFirstTimestamp() {
+        try {
+            firstMs = oldestMs();
+        } catch (DiskException e) {
+            LOG.warn("Cannot read the first batch of {}/{}: {}", disk.name(), path(), e.getMessage());
+        }
+    }
+
     /** Whether the first batch is more than {@code limitMs} older than {@code newestMs}. */
     private boolean spans(long limitMs, long newestMs) {
         if (firstMs == NO_TIMESTAMP) {

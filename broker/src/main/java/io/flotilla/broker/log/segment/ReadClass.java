@@ -5,6 +5,8 @@ public enum ReadClass {
     /** Fetches and share groups, of every protocol. */
     CONSUMER,
     FOLLOWER,
+    /** A follower that prepares to truncate its own log. */
+    TRUNCATION,
     /** A coordinator that loads its state. */
     COORDINATOR,
     /** A search for one batch: by timestamp, by sequence, or to measure a lag. */

@@ -6,9 +6,12 @@ import io.flotilla.broker.isr.FollowerStep;
 import io.flotilla.broker.isr.LeaderResponse;
 import io.flotilla.broker.log.FollowerAppendResult;
 import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.TruncationPlan;
 import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.segment.CorruptLogException;
+import io.flotilla.broker.log.segment.ReadClass;
+import io.flotilla.broker.partition.context.DiskRead;
 import io.flotilla.broker.partition.context.PartitionContext;
 import io.flotilla.broker.partition.context.PartitionErrors;
 import io.flotilla.broker.partition.context.PartitionStatus;
@@ -54,6 +57,8 @@ public final class FollowerReplica implements ReplicaRole {
     private boolean matchesLeader;
     /** Null until a consumer fetches from this follower, so that other followers do no work for consumers. */
     private @Nullable PendingFetches consumerFetches;
+    /** Null unless a truncation waits for its reads. No fetch is in flight meanwhile. */
+    private @Nullable DiskRead truncationRead;
 
     public FollowerReplica(PartitionContext context, FollowerAssignment assignment, long highWatermark) {
         this.context = context;
@@ -70,6 +75,7 @@ public final class FollowerReplica implements ReplicaRole {
      * failed: the replica was reported to the controller as lost, and a fetch would make the leader count it again.
      */
     public void sendFetch() {
+        cancelTruncation();
         context.log().checkOnline();
         retryAtNanos = Long.MAX_VALUE;
         state.onLog(context.followerLog());
@@ -108,6 +114,7 @@ public final class FollowerReplica implements ReplicaRole {
             return;
         }
         retryAtNanos = Long.MAX_VALUE;
+        cancelTruncation();
         apply(response);
         if (header.fetchContinues() && retryAtNanos != Long.MAX_VALUE) {
             state.startSession(); // the responses that follow would leave a gap
@@ -129,11 +136,10 @@ public final class FollowerReplica implements ReplicaRole {
         try {
             ByteBuffer batches = response.batches();
             applyStep(header, batches, state.onResponse(summarize(header, batches), context.log()::endOffsetForEpoch));
-            diskFull = false;
-        } catch (DiskException e) {
-            if (!e.isFull()) {
-                throw e;
+            if (truncationRead == null) {
+                diskFull = false;
             }
+        } catch (DiskException e) {
             waitForSpace(e);
         }
     }
@@ -147,8 +153,11 @@ public final class FollowerReplica implements ReplicaRole {
                 && context.space().hasRoomFor(SpaceUse.INTERNAL_FOLLOWER, 0);
     }
 
-    /** The log is unchanged. The replica lags until a retry finds space. */
+    /** On a full disk the log is unchanged, and the replica lags until a retry finds space. Throws any other cause. */
     private void waitForSpace(DiskException cause) {
+        if (!cause.isFull()) {
+            throw cause;
+        }
         context.log().checkOnline();
         if (!diskFull) {
             diskFull = true;
@@ -160,11 +169,7 @@ public final class FollowerReplica implements ReplicaRole {
     private void applyStep(ReplicaResponseHeader header, ByteBuffer batches, FollowerStep step) {
         if (step instanceof FollowerStep.TruncateTo truncation) {
             refuseTruncationAfterRecovery(truncation.offset());
-            warn(truncation.belowHighWatermark(), truncation.offset());
-            long end = context.log().logEnd();
-            context.log().truncateTo(truncation.offset());
-            context.logDeletion(context.log().logEnd(), end, "they diverge from the leader's log");
-            truncated();
+            beginTruncation(truncation);
         } else if (step instanceof FollowerStep.RestartAt restart) {
             refuseTruncationAfterRecovery(restart.offset());
             warn(restart.belowHighWatermark(), restart.offset());
@@ -196,6 +201,48 @@ public final class FollowerReplica implements ReplicaRole {
             discard("the fetched batches do not continue the log at "
                     + context.log().logEnd());
             reportCorruption(header);
+        }
+    }
+
+    /** Reads off the loop. To the protocol, that is as if the leader's response had arrived later. */
+    private void beginTruncation(FollowerStep.TruncateTo step) {
+        TruncationPlan plan = context.log().planTruncation(step.offset());
+        truncationRead = DiskRead.start(
+                context,
+                plan.segmentOffset(),
+                ReadClass.TRUNCATION,
+                () -> {
+                    plan.read();
+                    return null;
+                },
+                read -> completeTruncation(step, plan));
+    }
+
+    /** If the read failed, the log repeats it, where no concurrent change can be mistaken for corruption. */
+    private void completeTruncation(FollowerStep.TruncateTo step, TruncationPlan plan) {
+        truncationRead = null;
+        PartitionLog log = context.log();
+        if (!log.isCurrent(plan) || step.offset() < log.logStart()) {
+            sendFetch();
+            return;
+        }
+        warn(step.belowHighWatermark(), step.offset());
+        long end = log.logEnd();
+        try {
+            log.truncate(plan);
+        } catch (DiskException e) {
+            waitForSpace(e);
+            return;
+        }
+        diskFull = false;
+        context.logDeletion(log.logEnd(), end, "they diverge from the leader's log");
+        truncated();
+    }
+
+    private void cancelTruncation() {
+        if (truncationRead != null) {
+            truncationRead.cancel();
+            truncationRead = null;
         }
     }
 
@@ -408,6 +455,7 @@ public final class FollowerReplica implements ReplicaRole {
 
     @Override
     public void end() {
+        cancelTruncation();
         failConsumerFetches();
         send(new ReplicaRequestType.Stop());
     }
