@@ -53,6 +53,14 @@ final class GroupStateMachine implements CoordinatorStateMachine {
 
     private long nextScanNanos;
 
+    /** Below min ISR the shard rejects heartbeats and joins, so the groups' monotonic time stops. */
+    private boolean paused;
+
+    private long pauseStartNanos;
+
+    /** The sum of all finished pauses, by which the groups' time is behind the clock. */
+    private long pausedNanos;
+
     /**
      * @param cores creates the consumer groups' core, given the test for a share group's id
      * @param resolver asks the coordinator about a transaction whose offsets have been pending for a whole interval
@@ -120,21 +128,32 @@ final class GroupStateMachine implements CoordinatorStateMachine {
     }
 
     @Override
+    public void setBelowMinIsr(boolean below) {
+        if (below && !paused) {
+            pauseStartNanos = clock.nanos();
+        } else if (!below && paused) {
+            pausedNanos += clock.nanos() - pauseStartNanos;
+        }
+        paused = below;
+    }
+
+    @Override
     public long nextDeadlineNanos() {
-        return Math.min(
+        long deadlineNanos = Math.min(
                 Math.min(core.nextDeadlineNanos(), shares.nextDeadlineNanos()),
                 core.hasOpenTransactions() ? nextScanNanos : Long.MAX_VALUE);
+        return paused || deadlineNanos == Long.MAX_VALUE ? Long.MAX_VALUE : deadlineNanos + pausedNanos;
     }
 
     @Override
     public CoordinatorResult<?> tick() {
-        if (core.hasOpenTransactions() && clock.nanos() - nextScanNanos >= 0) {
+        if (core.hasOpenTransactions() && nanos() - nextScanNanos >= 0) {
             Map<String, Set<TransactionRef>> open = core.openTransactions();
             open.forEach((group, transactions) -> transactions.stream()
                     .filter(openAtLastScan.getOrDefault(group, Set.of())::contains)
                     .forEach(transaction -> resolver.accept(group, transaction)));
             openAtLastScan = open;
-            nextScanNanos = clock.nanos() + RESOLVE_INTERVAL_NANOS;
+            nextScanNanos = nanos() + RESOLVE_INTERVAL_NANOS;
         }
         shares.tick(now());
         return toResult(core.tick(now()), "expired");
@@ -177,7 +196,11 @@ final class GroupStateMachine implements CoordinatorStateMachine {
         }
     }
 
+    private long nanos() {
+        return (paused ? pauseStartNanos : clock.nanos()) - pausedNanos;
+    }
+
     private EventTime now() {
-        return new EventTime(clock.nanos(), clock.wallMs(), clock.expiryMs());
+        return new EventTime(nanos(), clock.wallMs(), clock.expiryMs());
     }
 }

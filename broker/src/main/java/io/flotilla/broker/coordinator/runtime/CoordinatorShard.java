@@ -57,6 +57,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     private long backoffNanos = BACKOFF_NANOS_MIN;
     private long loadStartNanos;
     private long lastFailedAppendNanos = Long.MIN_VALUE / 2;
+    private boolean awaitsMinIsr;
     private boolean stopped;
 
     /** @param image in which this broker leads the partition in the shard's epoch */
@@ -312,6 +313,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         if (state == null) {
             return;
         }
+        pollMinIsr(state);
         if (isDue(state, nowNanos)) {
             enqueue(state.tick(), new NoResponse<>());
             if (isDue(state, nowNanos)) { // continue in the next iteration, after the queued requests
@@ -339,14 +341,20 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         if (state == null) {
             return reloadAtNanos != NEVER;
         }
+        pollMinIsr(state);
         if (queue.needsRetry() || isDue(state, nowNanos)) {
             loop.markDirty(this);
         }
         return needsTicks(state);
     }
 
+    private void pollMinIsr(S state) {
+        awaitsMinIsr = log.checkMinIsr().isPresent();
+        state.setBelowMinIsr(awaitsMinIsr);
+    }
+
     private boolean needsTicks(S state) {
-        return queue.needsRetry() || state.nextDeadlineNanos() != NEVER;
+        return awaitsMinIsr || queue.needsRetry() || state.nextDeadlineNanos() != NEVER;
     }
 
     private boolean isDue(S state, long nowNanos) {

@@ -22,6 +22,12 @@ public interface CoordinatorStateMachine {
     /** Called after a metadata change that passed the runtime's filter. */
     CoordinatorResult<?> onMetadata(MetadataImage image);
 
+    /**
+     * Called before timers are checked, with whether the shard rejects operations because it is below min ISR. A state
+     * machine must not time out clients whose renewals are rejected.
+     */
+    default void setBelowMinIsr(boolean below) {}
+
     /** The monotonic time at which {@link #tick} is next due; {@code Long.MAX_VALUE} if no timer is set. */
     long nextDeadlineNanos();
 

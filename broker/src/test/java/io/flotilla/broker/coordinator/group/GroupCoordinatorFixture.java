@@ -17,6 +17,7 @@ import io.flotilla.broker.group.request.OffsetCommit;
 import io.flotilla.broker.group.request.OffsetResult;
 import io.flotilla.broker.group.request.Subscription;
 import io.flotilla.broker.partition.request.RecordingTransactionClient;
+import io.flotilla.broker.share.ShareHeartbeat;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -100,6 +101,12 @@ final class GroupCoordinatorFixture {
         var member = new MemberIdentity("unknown", Optional.empty());
         return broker.call(response -> coordinator.submitHeartbeat(
                 GROUP, (core, now) -> core.heartbeatClassic(GROUP, member, 1, now), response));
+    }
+
+    Response<ShareHeartbeat.Result> shareHeartbeat(String member, int epoch, int sessionMs) {
+        var heartbeat = new ShareHeartbeat(member, epoch, null, List.of("orders"), "test", "10.0.0.1");
+        return broker.call(response -> coordinator.submitShare(
+                GROUP, (shares, now) -> shares.heartbeat(GROUP, heartbeat, topic -> true, sessionMs, now), response));
     }
 
     // ---- offsets -------------------------------------------------------------------------------------------------

@@ -13,8 +13,11 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.image.FeatureRange;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Groups on the coordinator runtime. {@code CoordinatorRuntimeTest} covers what does not depend on groups. */
 class GroupCoordinatorServiceTest {
@@ -279,6 +282,43 @@ class GroupCoordinatorServiceTest {
         groups.advanceMs(1_000);
 
         groups.disconnect(second).advanceMs(1_500);
+        assertThat(first.stream().partitions()).hasSize(1);
+        groups.advanceMs(1_000);
+        assertThat(first.stream().partitions()).containsExactly(0, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {44_000, 100_000})
+    void timeBelowMinIsrDoesNotCountAgainstASession(int outageMs) {
+        groups.broker.atFeatureLevel(FeatureRange.SHARE_GROUPS).elect(1);
+        int sessionMs = 45_000;
+        int live = groups.shareHeartbeat("live", 0, sessionMs).result().epoch();
+        int dead = groups.shareHeartbeat("dead", 0, sessionMs).result().epoch();
+        groups.log.fallBelowMinIsr();
+        groups.advanceMs(outageMs);
+        assertThat(groups.shareHeartbeat("live", live, sessionMs).error().code())
+                .isEqualTo(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+
+        groups.log.acceptAppends();
+        groups.advanceMs(sessionMs - 1_000);
+        assertThat(groups.shareHeartbeat("live", live, sessionMs).result().epoch())
+                .isEqualTo(live);
+        groups.advanceMs(2_000);
+        assertThat(groups.shareHeartbeat("dead", dead, sessionMs).error().code())
+                .isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void expiryWaitsForMinIsrAndOtherMembersKeepTheirStreams() {
+        Member first = groups.join("m1");
+        Member second = groups.join("m2");
+        groups.advanceMs(1_000).log.fallBelowMinIsr();
+
+        groups.disconnect(second).advanceMs(100_000);
+        assertThat(first.stream().ended()).isEmpty();
+
+        groups.log.acceptAppends();
+        groups.advanceMs(1_500);
         assertThat(first.stream().partitions()).hasSize(1);
         groups.advanceMs(1_000);
         assertThat(first.stream().partitions()).containsExactly(0, 1);

@@ -57,6 +57,22 @@ class KvCoordinatorServiceTest {
     }
 
     @Test
+    void leaseOutlastsATimeBelowMinIsr() {
+        var renewal = request().setKeepAlive(KeepAliveRequest.newBuilder().setLease(grant(9_000)));
+        broker.log.fallBelowMinIsr();
+        broker.advanceMs(8_000);
+        var unused = send(renewal);
+        broker.log.acceptAppends();
+        broker.advanceMs(8_000);
+        assertThat(send(renewal)).as("renewed below min ISR").isCompleted();
+
+        broker.log.fallBelowMinIsr();
+        broker.advanceMs(30_000).log.acceptAppends();
+        broker.advanceMs(8_000);
+        assertThat(send(renewal)).as("restarted by the reload").isCompleted();
+    }
+
+    @Test
     void waitingPollReturnsTheChangeThatWokeIt() {
         long before = put("/other");
         var poll = send(request()

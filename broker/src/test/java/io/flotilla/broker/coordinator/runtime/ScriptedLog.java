@@ -102,12 +102,12 @@ public final class ScriptedLog implements ShardLog {
     }
 
     /** Unlike {@link #rejectAppends}, the shard can see this before it appends. */
-    void fallBelowMinIsr() {
+    public void fallBelowMinIsr() {
         belowMinIsr = true;
         rejectAppends(FlotillaError.notApplied(ErrorCode.NOT_ENOUGH_REPLICAS, "1 in-sync replica"));
     }
 
-    void acceptAppends() {
+    public void acceptAppends() {
         belowMinIsr = false;
         rejection = Optional.empty();
     }
