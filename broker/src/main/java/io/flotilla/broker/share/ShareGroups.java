@@ -49,8 +49,8 @@ public final class ShareGroups {
     private MetadataImage image = MetadataImage.EMPTY;
 
     /**
-     * Whether an unknown group may be one that this coordinator deleted as unused. Its expired members must then be
-     * told to rejoin, because GROUP_ID_NOT_FOUND is fatal to librdkafka.
+     * Whether an unknown group may be one that a coordinator deleted as unused. Its expired members must then be told
+     * to rejoin, because GROUP_ID_NOT_FOUND is fatal to librdkafka.
      */
     private boolean hasEvicted;
 
@@ -63,7 +63,9 @@ public final class ShareGroups {
     }
 
     public void replay(CoordinatorRecord record) {
+        int before = store.groups.size();
         store.replay(record);
+        hasEvicted |= store.groups.size() < before; // the log does not tell an eviction from a requested deletion
     }
 
     /** Ends the replay. Deletes the pages that an interrupted reset or deletion has left. */

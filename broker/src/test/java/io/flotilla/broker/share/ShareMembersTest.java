@@ -87,8 +87,11 @@ class ShareMembersTest {
         int epoch = heartbeat("a", 0, JOBS).value().epoch();
         groups.tick(new EventTime(groups.nextDeadlineNanos(), 0));
         quota.groups().add(quota.groups().limit() / 2);
-        groups.topicsChanged(ShareFixture.image(2));
+        log.addAll(groups.topicsChanged(ShareFixture.image(2)));
 
+        assertThat(heartbeat("a", epoch, null).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        groups.release();
+        groups = load();
         assertThat(heartbeat("a", epoch, null).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
         assertThat(groups.contains(GROUP)).isFalse();
         assertThat(partitions(heartbeat("a", 0, JOBS))).containsExactly(0, 1);
