@@ -9,8 +9,8 @@ import io.flotilla.model.record.BatchCheck;
 import java.nio.ByteBuffer;
 
 /**
- * A truncation at the start of the batch that contains an offset. The preceding batches are validated, so that
- * corruption cannot determine the truncation point.
+ * A truncation at the start of the batch that contains an offset. The search validates the headers that it reads, so
+ * that corruption cannot determine the truncation point. It uses the index unless the producer state must be rebuilt.
  *
  * @param end the new log end offset
  * @param position the new size of the segment
