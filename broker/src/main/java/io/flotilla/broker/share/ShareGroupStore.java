@@ -48,10 +48,15 @@ final class ShareGroupStore {
         this.quota = quota;
     }
 
-    /** Ignores the records of other group types. The order between keys does not matter. */
-    void replay(CoordinatorRecord record) {
+    /**
+     * Ignores the records of other group types. The order between keys does not matter. Returns whether the record is a
+     * share group's tombstone.
+     */
+    boolean replay(CoordinatorRecord record) {
         try {
-            apply(GroupRecordKey.parseFrom(record.key()), record.value());
+            GroupRecordKey key = GroupRecordKey.parseFrom(record.key());
+            apply(key, record.value());
+            return key.hasShareGroup() && record.value() == null;
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("invalid group record in __consumer_offsets: " + e.getMessage(), e);
         }

@@ -63,9 +63,7 @@ public final class ShareGroups {
     }
 
     public void replay(CoordinatorRecord record) {
-        int before = store.groups.size();
-        store.replay(record);
-        hasEvicted |= store.groups.size() < before; // the log does not tell an eviction from a requested deletion
+        hasEvicted |= store.replay(record); // the log does not tell an eviction from a requested deletion
     }
 
     /** Ends the replay. Deletes the pages that an interrupted reset or deletion has left. */

@@ -87,6 +87,7 @@ class ShareMembersTest {
         int epoch = heartbeat("a", 0, JOBS).value().epoch();
         groups.tick(new EventTime(groups.nextDeadlineNanos(), 0));
         quota.groups().add(quota.groups().limit() / 2);
+        log.clear(); // compaction leaves only the tombstone
         log.addAll(groups.topicsChanged(ShareFixture.image(2)));
 
         assertThat(heartbeat("a", epoch, null).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
