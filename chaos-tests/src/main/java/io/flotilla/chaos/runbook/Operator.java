@@ -2,6 +2,7 @@ package io.flotilla.chaos.runbook;
 
 import io.flotilla.chaos.cluster.ContainerCluster;
 import io.flotilla.chaos.cluster.ContainerNode;
+import io.flotilla.client.Admin;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;
@@ -59,7 +60,16 @@ public final class Operator {
         decommission(old);
         deployment.awaitHealthy();
         open("operations.md#balancing-leaders").runAll();
+        // The command returns before the old leaders have drained.
+        deployment.await("the preferred replicas lead", () -> deployment.admin(Operator::preferredReplicasLead));
         return node;
+    }
+
+    private static boolean preferredReplicasLead(Admin admin) {
+        return admin.describeTopics().values().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .allMatch(
+                        partition -> partition.leader() == partition.replicas().get(0));
     }
 
     void addVoter(ContainerNode node) throws IOException, InterruptedException {
