@@ -29,6 +29,7 @@ final class Churn implements AutoCloseable {
     /** A kind of client, and the mean pause between two of them. */
     record ClientType(String name, int pauseMs, Session session) {}
 
+    /** Starts one kind after another, because the first client of each makes all JVMs load classes. */
     Churn(List<ClientType> types, long seed, SoakChecker checker, Clock clock) {
         this.checker = checker;
         this.clock = clock;
@@ -36,22 +37,27 @@ final class Churn implements AutoCloseable {
         for (ClientType type : types) {
             SplittableRandom random = seeds.split();
             completed.put(type.name(), 0);
+            runClient(type, 0);
             threads.add(CompletableFuture.runAsync(
                     () -> repeat(type, random), task -> new Thread(task, type.name()).start()));
         }
     }
 
     private void repeat(ClientType type, SplittableRandom random) {
-        for (int number = 0; !closing; number++) {
-            String name = type.name() + "-" + number;
-            long beganNanos = clock.nanos();
-            try {
-                type.session().run(name, number);
-                completed.merge(type.name(), 1, Integer::sum);
-            } catch (IOException | RuntimeException e) {
-                checker.onClientError(name, beganNanos, e);
-            }
+        for (int number = 1; !closing; number++) {
+            runClient(type, number);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(2 * type.pauseMs())));
+        }
+    }
+
+    private void runClient(ClientType type, int number) {
+        String name = type.name() + "-" + number;
+        long beganNanos = clock.nanos();
+        try {
+            type.session().run(name, number);
+            completed.merge(type.name(), 1, Integer::sum);
+        } catch (IOException | RuntimeException e) {
+            checker.onClientError(name, beganNanos, e);
         }
     }
 
