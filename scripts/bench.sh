@@ -8,7 +8,7 @@
 #        bench.sh report FILE [--plots DIR] [--update PAGE]...
 #        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--kv-writers N] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
-#        bench.sh backlog [--kafka-client] [--backlog-mib N] [--warm-up S] [--base-port PORT]
+#        bench.sh backlog [--kafka-client] [--nice-consumers] [--backlog-mib N] [--warm-up S] [--base-port PORT]
 #        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
 #        bench.sh kv [SERVICE...] [--rounds N] [--warm-up S] [--duration S] [--writers N] [--flame-graph DIR]
@@ -25,7 +25,8 @@
 #                     --kv-writers repeats each round while N threads (at most 1000) saturate the key-value store
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
 #   backlog           measure a quiet topic's write latency, alone and while 16 consumers read a backlog (default
-#                     2048 MiB) from its leader. Needs root, for a loop device whose reads a cgroup limits to 125 MiB/s
+#                     2048 MiB) from its leader. Needs root, for a loop device whose reads a cgroup limits to 125 MiB/s.
+#                     --nice-consumers gives the consumers the lowest CPU priority, as if they ran on other hosts
 #   queues            measure and print the queue table, as "table" does (default FILE: bench/target/queues.jsonl).
 #                     PART is flotilla, flotilla-kafka-client, kafka, rabbitmq or heap (default: all). micromamba
 #                     installs RabbitMQ in bench/target/rabbitmq; without it, RabbitMQ is skipped. Defaults: 3 rounds

@@ -66,6 +66,14 @@ public final class Driver implements AutoCloseable {
         return process.pid();
     }
 
+    /** Leaves the process only the CPU time that the others do not use. Needs Linux's chrt. */
+    public void lowerPriority() throws IOException, InterruptedException {
+        var chrt = new ProcessBuilder("chrt", "--all-tasks", "--idle", "--pid", "0", Long.toString(pid()));
+        if (chrt.inheritIO().start().waitFor() != 0) {
+            throw new IOException("chrt could not lower the priority of " + name);
+        }
+    }
+
     /** Sends an empty line, which starts or stops the driver's next phase. */
     public void signal() throws IOException {
         writeLine("");

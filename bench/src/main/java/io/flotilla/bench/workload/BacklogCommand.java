@@ -58,6 +58,11 @@ public final class BacklogCommand implements Callable<Integer> {
     @Option(names = "--kafka-client", description = "write and read the backlog with Kafka's client")
     private boolean kafkaClient;
 
+    @Option(
+            names = "--nice-consumers",
+            description = "give the consumers the lowest CPU priority, as if on other hosts")
+    private boolean niceConsumers;
+
     @Mixin
     private ClusterOptions clusterOptions = new ClusterOptions();
 
@@ -89,6 +94,9 @@ public final class BacklogCommand implements Callable<Integer> {
                 readers.request("read"); // warms up the JVMs
                 cluster.evictFromPageCache(BACKLOG);
                 writeUntil(after(warmUpSeconds), producer, WARM_UP_INTERVAL_NANOS);
+                if (niceConsumers) {
+                    readers.lowerPriority();
+                }
                 measure(admin, producer, readers);
             }
             cluster.measured();
