@@ -214,7 +214,7 @@ public final class CompactionState {
     }
 
     /** An unreadable checkpoint counts as missing, so the whole log is cleaned again. */
-    private long cleanedTo() {
+    synchronized long cleanedTo() {
         if (cleanedTo == UNKNOWN) {
             var bytes = ChecksummedFile.read(storage.disk(), storage.path(LogFileNames.CLEANER_CHECKPOINT))
                     .bytes();

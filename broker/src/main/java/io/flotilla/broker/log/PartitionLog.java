@@ -317,6 +317,15 @@ public final class PartitionLog {
         return truncate(planTruncation(offset));
     }
 
+    /**
+     * Whether the cleaner has used, or may now be using, records from this offset on to remove earlier ones. Such
+     * records were committed, so only an election that loses data truncates them.
+     */
+    public boolean mayBeCleanedPast(long offset) {
+        long cleanableEnd = Math.min(highWatermark, segments.active().baseOffset());
+        return offset < compaction.cleanedTo() || (compaction.isEnabled() && offset < cleanableEnd);
+    }
+
     /** Does no I/O. */
     public TruncationPlan planTruncation(long offset) {
         return new TruncationPlan(storage, segments, view, producers, offset);

@@ -35,7 +35,7 @@ public final class TruncationPlan {
         this.liveProducers = liveProducers;
     }
 
-    long offset() {
+    public long offset() {
         return offset;
     }
 

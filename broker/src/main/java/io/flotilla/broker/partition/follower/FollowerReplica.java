@@ -206,7 +206,9 @@ public final class FollowerReplica implements ReplicaRole {
 
     /** Reads off the loop. To the protocol, that is as if the leader's response had arrived later. */
     private void beginTruncation(FollowerStep.TruncateTo step) {
-        TruncationPlan plan = context.log().planTruncation(step.offset());
+        PartitionLog log = context.log();
+        // The leader may still have values that the cleaner removed here in favour of the diverging records.
+        TruncationPlan plan = log.planTruncation(log.mayBeCleanedPast(step.offset()) ? log.logStart() : step.offset());
         truncationRead = DiskRead.start(
                 context,
                 plan.segmentOffset(),
@@ -222,7 +224,7 @@ public final class FollowerReplica implements ReplicaRole {
     private void completeTruncation(FollowerStep.TruncateTo step, TruncationPlan plan) {
         truncationRead = null;
         PartitionLog log = context.log();
-        if (!log.isCurrent(plan) || step.offset() < log.logStart()) {
+        if (!log.isCurrent(plan) || plan.offset() < log.logStart()) {
             sendFetch();
             return;
         }
