@@ -378,7 +378,7 @@ public final class PartitionLog {
 
     private long truncateSegments(long offset, TruncationPlan.@Nullable Result planned) {
         view = newView();
-        var cut = planned != null ? planned.cut() : Truncation.of(segments.containing(offset), offset, producers);
+        var cut = planned != null ? planned.cut() : Truncation.at(segments.containing(offset), offset);
         if (cut.end() < logStart) {
             return resetTo(cut.end());
         }

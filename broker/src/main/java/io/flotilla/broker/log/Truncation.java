@@ -1,7 +1,6 @@
 package io.flotilla.broker.log;
 
 import io.flotilla.broker.log.file.LogFileNames;
-import io.flotilla.broker.log.producer.ProducerState;
 import io.flotilla.broker.log.segment.BatchCursor;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogSegment;
@@ -9,8 +8,8 @@ import io.flotilla.model.record.BatchCheck;
 import java.nio.ByteBuffer;
 
 /**
- * A truncation at the start of the batch that contains an offset. The search validates the headers that it reads, so
- * that corruption cannot determine the truncation point. It uses the index unless the producer state must be rebuilt.
+ * A truncation at the start of the batch that contains an offset. The preceding batches are validated, so that
+ * corruption cannot determine the truncation point.
  *
  * @param end the new log end offset
  * @param position the new size of the segment
@@ -18,40 +17,14 @@ import java.nio.ByteBuffer;
  * @param newestOffset base offset of the first batch with that timestamp
  */
 record Truncation(LogSegment segment, long end, int position, long newestMs, long newestOffset) {
-    /** Reads the whole segment only if the producer state must be rebuilt. */
-    static Truncation of(LogSegment segment, long offset, ProducerState producers) {
-        var indexed = usingIndex(segment, offset);
-        return producers.isUnaffectedByTruncation(indexed.end()) ? indexed : at(segment, offset);
-    }
-
-    /** Validates the segment's headers from its start, as a replay of them requires. */
     static Truncation at(LogSegment segment, long offset) {
-        return find(segment, offset, false);
-    }
-
-    /** Like {@link #at}, but skips the headers that the index makes unnecessary, which may not be in the page cache. */
-    private static Truncation usingIndex(LogSegment segment, long offset) {
-        try {
-            return find(segment, offset, true);
-        } catch (CorruptLogException e) { // an index that was rebuilt from corrupt headers gives a wrong offset
-            return at(segment, offset);
-        }
-    }
-
-    private static Truncation find(LogSegment segment, long offset, boolean useIndex) {
         if (offset <= segment.baseOffset()) {
             return new Truncation(segment, offset, 0, LogSegment.NO_TIMESTAMP, -1);
         }
         long newestMs = LogSegment.NO_TIMESTAMP;
         long newestOffset = -1;
-        int start = 0;
+        var cursor = new BatchCursor(segment.file(), 0, segment.sizeBytes());
         long expected = segment.baseOffset();
-        if (useIndex) {
-            var index = segment.index();
-            start = index.positionBeforeMaxTimestamp(offset - segment.baseOffset());
-            expected += start == 0 ? 0 : index.offsetAtOrBefore(start);
-        }
-        var cursor = new BatchCursor(segment.file(), start, segment.sizeBytes());
         long before = expected;
         while (cursor.advance()) {
             var batch = cursor.batch();

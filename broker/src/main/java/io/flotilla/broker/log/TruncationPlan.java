@@ -48,7 +48,7 @@ public final class TruncationPlan {
     public void read() {
         var retained = kept.stream().filter(LogSegment::retain).toList();
         try {
-            var cut = Truncation.of(segment, offset, liveProducers);
+            var cut = Truncation.at(segment, offset);
             result = new Result(
                     cut,
                     liveProducers.isUnaffectedByTruncation(cut.end())

@@ -210,16 +210,16 @@ class PartitionLogTest {
     }
 
     @Test
-    void truncationReadsTheStartOfTheSegmentOnlyToRebuildProducerState() {
+    void truncationValidatesTheSegmentFromItsStart() {
         for (int offset = 0; offset < 15; offset++) {
             world.append(0, offset == 12 ? Batches.from(7, 0, 0, 1) : Batches.at(offset));
         }
         world.sync();
         world.disk.flipBit("p/" + LogFileNames.name(0, LogFileNames.SEGMENT), 0, 0);
 
-        assertThat(log.truncateTo(14)).isEqualTo(14);
+        assertThatThrownBy(() -> log.truncateTo(14)).isInstanceOf(CorruptLogException.class);
         assertThatThrownBy(() -> log.truncateTo(12)).isInstanceOf(CorruptLogException.class);
-        assertThat(log.logEnd()).isEqualTo(14);
+        assertThat(log.logEnd()).isEqualTo(15);
     }
 
     @Test

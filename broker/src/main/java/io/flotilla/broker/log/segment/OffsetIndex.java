@@ -97,7 +97,7 @@ public final class OffsetIndex {
     }
 
     /** Relative offset of the last entry at or before the position; 0 if none. */
-    public int offsetAtOrBefore(long position) {
+    int offsetAtOrBefore(long position) {
         int size = count;
         var current = entries;
         int last = lastAtOrBefore(current, size, (int) Math.min(position, Integer.MAX_VALUE));
@@ -127,11 +127,6 @@ public final class OffsetIndex {
             }
         }
         return low == 0 ? 0 : current.positions[low - 1];
-    }
-
-    /** Where to start a scan up to the offset, so that it passes the first batch with the largest timestamp. */
-    public int positionBeforeMaxTimestamp(long relativeOffset) {
-        return positionBefore(maxTimestampBefore(positionAtOrBelow(relativeOffset)));
     }
 
     /** A copy for the segment truncated to this position and end offset. */
