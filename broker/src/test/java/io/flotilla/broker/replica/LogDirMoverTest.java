@@ -147,12 +147,7 @@ class LogDirMoverTest {
         for (PartitionId wanted : List.of(second, third)) {
             broker.node.moves.move(wanted, "/data/1");
         }
-        broker.node.settle();
-        MetadataImage before = broker.image;
-        broker.image = change(threeBrokers(), orders(led(1, 0, 0), led(1, 0, 0), led(1, 0, 0)))
-                .after();
-        broker.node.stage.show(new MetadataChange(before, broker.image, Optional.empty()));
-        broker.node.settle();
+        growToThreePartitions();
         assertThat(broker.node.directories.get(0).logs()).containsExactly(ORDERS_0, second, third);
     }
 
@@ -161,12 +156,7 @@ class LogDirMoverTest {
         for (int partition = 1; partition <= LogManager.PREFERRED_DIRECTORIES_MAX + 1; partition++) {
             broker.node.moves.move(new PartitionId(ORDERS, partition), "/data/1");
         }
-        broker.node.settle();
-        MetadataImage before = broker.image;
-        broker.image = change(threeBrokers(), orders(led(1, 0, 0), led(1, 0, 0), led(1, 0, 0)))
-                .after();
-        broker.node.stage.show(new MetadataChange(before, broker.image, Optional.empty()));
-        broker.node.settle();
+        growToThreePartitions();
         assertThat(broker.node.directories.get(1).logs()).containsExactly(new PartitionId(ORDERS, 1));
     }
 
@@ -190,5 +180,14 @@ class LogDirMoverTest {
         FlotillaError error = broker.move("/data/3").orElseThrow();
         assertThat(error.code()).isEqualTo(ErrorCode.LOG_DIR_NOT_FOUND);
         assertThat(error.message()).contains("/data/3");
+    }
+
+    private void growToThreePartitions() {
+        broker.node.settle();
+        MetadataImage before = broker.image;
+        broker.image = change(threeBrokers(), orders(led(1, 0, 0), led(1, 0, 0), led(1, 0, 0)))
+                .after();
+        broker.node.stage.show(new MetadataChange(before, broker.image, Optional.empty()));
+        broker.node.settle();
     }
 }
