@@ -14,11 +14,15 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Runs each kind of short-lived client again and again, on a thread per kind. Closing it waits for the last ones. */
 final class Churn implements AutoCloseable {
+    /** Most clients end within this time. */
+    private static final int SETTLE_MS = 500;
+
     private final Map<String, Integer> completed = new ConcurrentSkipListMap<>();
     private final List<CompletableFuture<Void>> threads = new ArrayList<>();
     private final SoakChecker checker;
     private final Clock clock;
     private volatile boolean closing;
+    private volatile CompletableFuture<Boolean> resumed = CompletableFuture.completedFuture(true);
 
     /** The whole life of one client. */
     interface Session {
@@ -45,6 +49,7 @@ final class Churn implements AutoCloseable {
 
     private void repeat(ClientType type, SplittableRandom random) {
         for (int number = 1; !closing; number++) {
+            resumed.join();
             runClient(type, number);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(random.nextInt(2 * type.pauseMs())));
         }
@@ -59,6 +64,18 @@ final class Churn implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             checker.onClientError(name, beganNanos, e);
         }
+    }
+
+    /**
+     * Starts no client until {@link #resume}. Does not wait for all running ones: a consumer may need a new producer.
+     */
+    void pause() throws InterruptedException {
+        resumed = new CompletableFuture<>();
+        TimeUnit.MILLISECONDS.sleep(SETTLE_MS);
+    }
+
+    void resume() {
+        resumed.complete(true);
     }
 
     /** Returns how many clients of each kind have succeeded. */

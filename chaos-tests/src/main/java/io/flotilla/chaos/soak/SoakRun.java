@@ -151,7 +151,7 @@ public final class SoakRun {
         for (int round = 1; round <= rounds; round++) {
             TimeUnit.NANOSECONDS.sleep(beganNanos + period.toNanos() / rounds * round - clock.nanos());
             for (ContainerNode node : deployment.nodes()) {
-                Usage usage = Usage.measure(node.pid(), node.disk().path());
+                Usage usage = measure(node, churn);
                 List<Usage> series = samples.computeIfAbsent(node.id(), id -> new ArrayList<>());
                 series.add(usage);
                 table.append("%d,%d,%d,%d,%d,%d%n"
@@ -171,6 +171,16 @@ public final class SoakRun {
         }
         samples.forEach(checker::onUsage);
         checker.onClients(before, churn.completed());
+    }
+
+    /** A sample stops the node for a full collection, which can outlast the election timeout on busy cores. */
+    private static Usage measure(ContainerNode node, Churn churn) throws IOException, InterruptedException {
+        try {
+            churn.pause();
+            return Usage.measure(node.pid(), node.disk().path());
+        } finally {
+            churn.resume();
+        }
     }
 
     private void replaceNodes(Deployment deployment, Operator operator, Sessions sessions)
