@@ -1,5 +1,6 @@
 package io.flotilla.chaos.fault;
 
+import io.flotilla.chaos.checker.Availability;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
@@ -19,6 +20,9 @@ final class Progress {
     /** A consumer that has not polled for this long counts as closed, because the history does not record a close. */
     private static final long RETIRED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** Shorter than the stall that {@link Availability} reports if the fault ends during it. */
+    private static final long STALL_NANOS = Availability.TARGET_NANOS - TimeUnit.SECONDS.toNanos(2);
+
     private final List<String> partitions;
     private final Map<Integer, Client> clients = new HashMap<>();
     private final Set<Workload> workloads = EnumSet.noneOf(Workload.class);
@@ -36,6 +40,7 @@ final class Progress {
     private static final class Client {
         final Workload workload;
         final Map<String, Long> lastRead = new HashMap<>();
+        final Map<String, Long> ackedNanos = new HashMap<>();
         Op lastOp;
         long invokedNanos;
 
@@ -90,7 +95,10 @@ final class Progress {
             } else if (mop instanceof Mop.Ack ack && ack.type() == Mop.AckType.ACCEPT) {
                 lastConsumed.merge(new Flow(client.workload, ack.key()), Collections.max(ack.offsets()), Math::max);
             } else if (mop instanceof Mop.Send send) {
-                acked += send.outcome() == Mop.SendOutcome.ACKED ? 1 : 0;
+                if (send.outcome() == Mop.SendOutcome.ACKED) {
+                    acked++;
+                    client.ackedNanos.put(send.key(), op.tNanos());
+                }
                 unknownOutcome |= send.outcome() == Mop.SendOutcome.UNKNOWN && op.tNanos() > resetNanos;
                 if (send.outcome() == Mop.SendOutcome.ACKED && client.invokedNanos > markNanos) {
                     firstWritten.putIfAbsent(new Flow(client.workload, send.key()), send.offset());
@@ -128,6 +136,9 @@ final class Progress {
 
     /** Checks one client, because the progress of other clients of its workload would hide that it is stuck. */
     private boolean isStuck(Client client) {
+        if (client.workload.isTransactional() && !client.workload.rebalances()) {
+            return isTransferStuck(client);
+        }
         boolean waiting = client.lastOp.type() == OpType.INVOKE;
         if (client.lastOp.f() == Act.SEND) {
             return client.workload.isContinuous() && waiting && client.invokedNanos <= markNanos;
@@ -136,6 +147,15 @@ final class Progress {
                 && client.lastOp.f() == Act.POLL
                 && (waiting || latestNanos - client.lastOp.tNanos() < RETIRED_NANOS)
                 && !partitions.stream().allMatch(key -> isNew(key, client.lastRead.getOrDefault(key, -1L)));
+    }
+
+    /** A transactional producer also waits outside a send, so only its commits show progress. */
+    private boolean isTransferStuck(Client client) {
+        boolean replaced = client.lastOp.f() == Act.SEND && client.lastOp.type() == OpType.INFO;
+        var acks = partitions.stream()
+                .mapToLong(key -> client.ackedNanos.getOrDefault(key, Long.MIN_VALUE))
+                .summaryStatistics();
+        return !replaced && (acks.getMax() <= markNanos || acks.getMin() < latestNanos - STALL_NANOS);
     }
 
     private boolean isNew(String partition, long offset) {

@@ -79,9 +79,38 @@ class ProgressTest {
         assertThat(progress.stalled()).isEqualTo("process 3 (producer) is stalled");
     }
 
+    @Test
+    void aWorkingTransferDoesNotHideOneThatWaitsBetweenTransactions() {
+        accept(3, OpType.INFO, Act.CLIENT, new Mop.Client(Workload.TRANSFER), 0);
+        accept(4, OpType.INFO, Act.CLIENT, new Mop.Client(Workload.TRANSFER), 0);
+        writeEverywhere(90, 4);
+        writeEverywhere(110, PRODUCER, 3);
+        assertThat(progress.stalled()).isEqualTo("process 4 (transfer) is stalled");
+
+        writeEverywhere(120, 4);
+        assertThat(progress.stalled()).isEmpty();
+
+        writeEverywhere(9_000_000_000L, PRODUCER, 3);
+        assertThat(progress.stalled()).isEqualTo("process 4 (transfer) is stalled");
+
+        accept(4, OpType.INFO, Act.SEND, Mop.Send.unknown("t-0", 1), 9_000_000_001L);
+        assertThat(progress.stalled()).as("an unknown outcome ends the process").isEmpty();
+    }
+
+    private void writeEverywhere(long nanos, int... processes) {
+        for (int process : processes) {
+            write(process, "t-0", nanos, nanos, nanos);
+            write(process, "t-1", nanos, nanos, nanos);
+        }
+    }
+
     private void write(String partition, long offset, long invokedNanos, long ackedNanos) {
-        accept(PRODUCER, OpType.INVOKE, Act.SEND, Mop.Send.unknown(partition, offset), invokedNanos);
-        accept(PRODUCER, OpType.OK, Act.SEND, Mop.Send.acked(partition, offset, offset), ackedNanos);
+        write(PRODUCER, partition, offset, invokedNanos, ackedNanos);
+    }
+
+    private void write(int process, String partition, long offset, long invokedNanos, long ackedNanos) {
+        accept(process, OpType.INVOKE, Act.SEND, Mop.Send.unknown(partition, offset), invokedNanos);
+        accept(process, OpType.OK, Act.SEND, Mop.Send.acked(partition, offset, offset), ackedNanos);
     }
 
     private void accept(int process, OpType type, Act act, Mop mop, long nanos) {
