@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -506,6 +507,7 @@ class ProducerTest {
     }
 
     @Test
+    @Tag("system")
     void closeWaitsForRecordsThroughAnOutageLongerThanTheRequestTimeout() {
         cluster.moveLeader(TOPIC, 0, -1);
         Producer producer = producer();
