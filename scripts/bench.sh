@@ -148,6 +148,8 @@ on_slow_disk() {
   [ -f "$cgroup/$limit" ] || die "$cgroup has no $limit; add io to /sys/fs/cgroup/cgroup.subtree_control"
   mkfs.ext4 -q -m0 "$work.img" 16G >/dev/null
   mount -o loop,noatime,noinit_itable "$work.img" "$work"
+  # Otherwise the CPU copies every block through a second page cache, which a real disk does not need.
+  losetup --direct-io=on "$(findmnt -no SOURCE "$work")" || say "the loop device does not support direct I/O"
   echo "$(mountpoint -d "$work") $key$rate" >"$cgroup/$limit"
   (echo "$BASHPID" >"$cgroup/cgroup.procs" && "$@")
 }

@@ -91,7 +91,8 @@ public final class BacklogCommand implements Callable<Integer> {
                     create(admin, BACKLOG + i, List.of(1));
                     fill(cluster, BACKLOG + i, records);
                 }
-                readers.request("read"); // warms up the JVMs
+                cluster.evictFromPageCache(BACKLOG);
+                readers.request("read"); // warms up the JVMs, also for reads from disk
                 cluster.evictFromPageCache(BACKLOG);
                 writeUntil(after(warmUpSeconds), producer, WARM_UP_INTERVAL_NANOS);
                 if (niceConsumers) {
