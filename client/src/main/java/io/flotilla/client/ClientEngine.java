@@ -78,7 +78,12 @@ final class ClientEngine {
         return new TransactionManager(
                 settings.id(),
                 config.retries(),
-                new TransactionManager.Ports(transport, () -> brokers(metadata), loop::wake, ClientWiring.random()));
+                new TransactionManager.Ports(
+                        transport,
+                        () -> brokers(metadata),
+                        broker -> metadata.view().isFenced(broker),
+                        loop::wake,
+                        ClientWiring.random()));
     }
 
     void start() {

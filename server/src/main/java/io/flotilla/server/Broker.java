@@ -96,6 +96,7 @@ public final class Broker {
                         kv.store,
                         base.image,
                         kv.router,
+                        transactions.peerListener(),
                         watch,
                         base.incarnation,
                         statics,

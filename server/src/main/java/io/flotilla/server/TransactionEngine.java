@@ -93,6 +93,11 @@ final class TransactionEngine {
         return coordinator;
     }
 
+    /** Must be notified after the image is published, so that the retries go to the new leaders. */
+    MetadataListener peerListener() {
+        return change -> channels.abortCallsToFenced(change, base.config.nodeId());
+    }
+
     MetadataListener stateTopicGrower() {
         return new InternalTopicGrower(
                 TransactionCoordinatorService.STATE_TOPIC,

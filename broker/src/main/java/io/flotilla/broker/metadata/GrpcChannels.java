@@ -1,6 +1,7 @@
 package io.flotilla.broker.metadata;
 
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerRegistration;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -10,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Caches one channel per internal listener. A channel that failed to connect is replaced, because gRPC would delay its
@@ -72,6 +74,31 @@ public final class GrpcChannels implements AutoCloseable {
             channels.remove(endpoint);
         }
         channel.shutdown();
+    }
+
+    /**
+     * Fails the calls to the other brokers that this change fences. A silent broker would hold each until its deadline.
+     */
+    public void abortCallsToFenced(MetadataChange change, int self) {
+        for (BrokerRegistration broker : change.before().brokers().all()) {
+            if (broker.brokerId() != self
+                    && !broker.fenced()
+                    && change.after()
+                            .brokers()
+                            .broker(broker.brokerId())
+                            .map(BrokerRegistration::fenced)
+                            .orElse(true)) {
+                change.before()
+                        .brokers()
+                        .internalEndpoint(broker.brokerId())
+                        .map(this::remove)
+                        .ifPresent(ManagedChannel::shutdownNow);
+            }
+        }
+    }
+
+    private synchronized @Nullable ManagedChannel remove(Endpoint endpoint) {
+        return channels.remove(endpoint);
     }
 
     /** A server's errors carry details; transport failures have none. */

@@ -53,7 +53,14 @@ public abstract class CoordinatorCall {
 
     /** The error of the last failed attempt, or else of the coordinator lookup. */
     public final FlotillaError lastError() {
+        if (last == null && inFlight) {
+            return FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "no response from " + coordinator);
+        }
         return last == null ? search.last() : last;
+    }
+
+    public final boolean isStarted() {
+        return started;
     }
 
     /** Sends an attempt if one is due. Returns nanoseconds until the next timer. */

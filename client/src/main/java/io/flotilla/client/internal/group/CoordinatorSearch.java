@@ -8,6 +8,7 @@ import io.flotilla.model.id.Endpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -78,6 +79,19 @@ public final class CoordinatorSearch {
         found = null;
         lastFailed = coordinator;
         why.leader().map(LeaderHint::endpoint).ifPresent(this::useHint);
+    }
+
+    /**
+     * Forgets a coordinator that the metadata shows as fenced. Call once per request, so that stale metadata costs one
+     * lookup and blocks nothing.
+     */
+    public void forgetIf(Predicate<Endpoint> fenced) {
+        if (found != null && fenced.test(found)) {
+            invalidate(
+                    found,
+                    FlotillaError.notApplied(
+                            ErrorCode.COORDINATOR_NOT_AVAILABLE, "the coordinator " + found + " is fenced"));
+        }
     }
 
     /** Takes the "host:port" that a broker has named as the coordinator, unless it is empty. */

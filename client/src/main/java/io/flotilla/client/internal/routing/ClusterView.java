@@ -176,6 +176,15 @@ public final class ClusterView {
         }
     }
 
+    /** Whether only fenced brokers have this endpoint. A replaced broker may have left it to its successor. */
+    public boolean isFenced(Endpoint endpoint) {
+        return brokers.values().stream()
+                .filter(node -> node.endpoint().equals(endpoint))
+                .map(BrokerNode::fenced)
+                .reduce(Boolean::logicalAnd)
+                .orElse(false);
+    }
+
     /** The endpoints of all brokers, unfenced ones first. */
     public List<Endpoint> endpoints() {
         List<Endpoint> live = new ArrayList<>();

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -66,11 +67,16 @@ public final class TransactionManager implements Sender.Transaction {
      * The manager's dependencies.
      *
      * @param brokers all known brokers; never empty. Called on the loop
+     * @param fenced whether the metadata shows this broker as fenced. Called on the loop
      * @param wake makes the loop advance
      * @param random not shared with other code
      */
     public record Ports(
-            TransactionTransport transport, Supplier<List<Endpoint>> brokers, Runnable wake, RandomGenerator random) {}
+            TransactionTransport transport,
+            Supplier<List<Endpoint>> brokers,
+            Predicate<Endpoint> fenced,
+            Runnable wake,
+            RandomGenerator random) {}
 
     /** A call of initTransactions, commitTransaction or abortTransaction. */
     private record Operation(String method, CompletableFuture<Void> result) {}
@@ -259,7 +265,7 @@ public final class TransactionManager implements Sender.Transaction {
         }
         OffsetsRequest next = offsets.peek();
         if (next != null) {
-            return Math.min(next.advance(now), next.search.advance(now));
+            return advance(next, next.search, now);
         }
         boolean ends = (state == State.COMMITTING || state == State.ABORTING) && incompleteRecords == 0;
         if (ends && !started) {
@@ -267,7 +273,14 @@ public final class TransactionManager implements Sender.Transaction {
         } else if (request == null && (ends || state == State.INITIALIZING)) {
             request = new EpochRequest();
         }
-        return request == null ? Long.MAX_VALUE : Math.min(request.advance(now), coordinator.advance(now));
+        return request == null ? Long.MAX_VALUE : advance(request, coordinator, now);
+    }
+
+    private long advance(CoordinatorCall call, CoordinatorSearch search, long now) {
+        if (!call.isStarted()) {
+            search.forgetIf(ports.fenced());
+        }
+        return Math.min(call.advance(now), search.advance(now));
     }
 
     /** Handles a record or offsets that have failed. */

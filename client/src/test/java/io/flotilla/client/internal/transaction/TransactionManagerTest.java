@@ -37,16 +37,22 @@ class TransactionManagerTest {
     private static final FlotillaError LOST = FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "no response");
 
     private final Brokers brokers = new Brokers();
+    private final List<Endpoint> fenced = new ArrayList<>();
     private final TransactionManager manager = new TransactionManager(
             "payments",
             new Backoff.Limits(10, 10),
             new TransactionManager.Ports(
-                    brokers, () -> List.of(new Endpoint("bootstrap", 1)), () -> {}, new SplittableRandom(1)));
+                    brokers,
+                    () -> List.of(new Endpoint("bootstrap", 1)),
+                    fenced::contains,
+                    () -> {},
+                    new SplittableRandom(1)));
     private long nowNanos;
 
     /** Records the requests, and keeps the listener of the last one of each kind. */
     private static final class Brokers implements TransactionTransport {
         final List<String> requests = new ArrayList<>();
+        int groupPort = 1;
         ResponseListener<NextEpoch> epoch;
         ResponseListener<CommitErrors> offsets;
 
@@ -71,7 +77,7 @@ class TransactionManagerTest {
         @Override
         public void findCoordinator(
                 Endpoint broker, String group, long timeoutMs, ResponseListener<Endpoint> listener) {
-            listener.onResponse(new Endpoint(group, 1));
+            listener.onResponse(new Endpoint(group, groupPort));
         }
 
         @Override
@@ -322,5 +328,40 @@ class TransactionManagerTest {
 
         assertThat(manager.finish()).isSameAs(commit);
         assertThat(requests()).containsExactly("commit epoch 0 to coordinator:1");
+    }
+
+    @Test
+    void requestsAvoidCoordinatorsThatAreFenced() {
+        initAndBegin();
+        var first = sendOffset(5);
+        requests();
+        brokers.offsets.onResponse(new CommitErrors(Map.of()));
+        fenced.addAll(List.of(new Endpoint("billing", 1), new Endpoint("coordinator", 1)));
+        brokers.groupPort = 2;
+
+        var second = sendOffset(9);
+        assertThat(requests()).containsExactly("offset 9 to billing:2");
+        brokers.offsets.onResponse(new CommitErrors(Map.of()));
+        var commit = manager.commit();
+        assertThat(requests()).containsExactly("commit epoch 0 to bootstrap:1");
+        succeed(commit, 1);
+        assertThat(CompletableFuture.allOf(first, second)).isCompleted();
+    }
+
+    @Test
+    void lookupOverridesMetadataThatShowsTheCoordinatorAsFenced() {
+        fenced.add(new Endpoint("billing", 1));
+        initAndBegin();
+
+        assertThat(sendOffset(5)).isNotDone();
+        assertThat(requests()).containsExactly("offset 5 to billing:1");
+    }
+
+    @Test
+    void lastErrorNamesTheBrokerThatDoesNotRespond() {
+        assertThat(manager.init()).isNotDone();
+        requests();
+
+        assertThat(manager.lastError().message()).isEqualTo("no response from bootstrap:1");
     }
 }
