@@ -80,6 +80,7 @@ final class ClientEngine {
                 config.retries(),
                 new TransactionManager.Ports(
                         transport,
+                        metadata::findLiveBootstrapServer,
                         () -> brokers(metadata),
                         broker -> metadata.view().isFenced(broker),
                         loop::wake,

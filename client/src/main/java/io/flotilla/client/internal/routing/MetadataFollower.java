@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -169,6 +170,40 @@ public final class MetadataFollower {
                 ? FlotillaError.notApplied(
                         ErrorCode.TOPIC_AUTHORIZATION_FAILED, "no ACL allows this client to access topic " + topic)
                 : FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, notFound));
+    }
+
+    /**
+     * Probes two bootstrap servers at once, so that a silent one does not delay a client that has no metadata yet.
+     * Completes on the loop with the first to respond, which also gets the first watch, or with any if neither does.
+     */
+    public CompletableFuture<Endpoint> findLiveBootstrapServer() {
+        List<Endpoint> servers = bootstrap.stream().distinct().toList();
+        if (servers.size() == 1) {
+            return CompletableFuture.completedFuture(servers.get(0));
+        }
+        var result = new CompletableFuture<Endpoint>();
+        List<Endpoint> failed = new ArrayList<>();
+        for (int turn : List.of(ring, ring + 1)) {
+            Endpoint server = servers.get(Math.floorMod(turn, servers.size()));
+            transport.probe(
+                    server, TimeUnit.NANOSECONDS.toMillis(FIRST_MESSAGE_NANOS_MAX), new WatchTransport.ProbeListener() {
+                        @Override
+                        public void alive() {
+                            if (result.complete(server)) {
+                                ring = turn;
+                            }
+                        }
+
+                        @Override
+                        public void silent() {
+                            failed.add(server);
+                            if (failed.size() == 2) {
+                                result.complete(servers.get(Math.floorMod(ring + 2, servers.size())));
+                            }
+                        }
+                    });
+        }
+        return result;
     }
 
     /** Follows another topic. It appears in the view after a round trip. */

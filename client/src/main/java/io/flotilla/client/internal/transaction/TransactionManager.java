@@ -66,6 +66,7 @@ public final class TransactionManager implements Sender.Transaction {
     /**
      * The manager's dependencies.
      *
+     * @param bootstrap chooses the broker for the first request. Called and completed on the loop; never fails
      * @param brokers all known brokers; never empty. Called on the loop
      * @param fenced whether the metadata shows this broker as fenced. Called on the loop
      * @param wake makes the loop advance
@@ -73,6 +74,7 @@ public final class TransactionManager implements Sender.Transaction {
      */
     public record Ports(
             TransactionTransport transport,
+            Supplier<CompletableFuture<Endpoint>> bootstrap,
             Supplier<List<Endpoint>> brokers,
             Predicate<Endpoint> fenced,
             Runnable wake,
@@ -89,6 +91,7 @@ public final class TransactionManager implements Sender.Transaction {
     private final Deque<OffsetsRequest> offsets = new ArrayDeque<>();
 
     private State state = State.UNINITIALIZED;
+    private boolean bootstrapped;
 
     /** The lock that the last call of {@link #init} has tied the producer to. */
     private @Nullable LockToken lock;
@@ -110,15 +113,33 @@ public final class TransactionManager implements Sender.Transaction {
         this.id = id;
         this.retries = retries;
         this.ports = ports;
-        // No lookup is needed: any broker forwards the request, and its response names the coordinator.
-        this.coordinator = search((broker, timeoutMs, listener) -> {
-            listener.onResponse(broker);
+        this.coordinator = search((broker, timeoutMs, listener) -> chooseBroker(broker, listener));
+    }
+
+    /** No lookup is needed: any live broker forwards the request, and its response names the coordinator. */
+    private void chooseBroker(Endpoint next, ResponseListener<Endpoint> listener) {
+        var chosen = bootstrapped
+                ? CompletableFuture.completedFuture(next)
+                : ports.bootstrap().get();
+        bootstrapped = true;
+        var unused = chosen.thenAccept(broker -> {
+            synchronized (this) {
+                listener.onResponse(broker);
+            }
             ports.wake().run();
         });
     }
 
     private CoordinatorSearch search(CoordinatorSearch.Lookup lookup) {
-        return new CoordinatorSearch(lookup, retries, ports.brokers(), ports.random());
+        return new CoordinatorSearch(lookup, retries, this::candidates, ports.random());
+    }
+
+    /** Leaves out the fenced brokers, unless stale metadata could then tie the producer to a single one. */
+    private List<Endpoint> candidates() {
+        List<Endpoint> all = ports.brokers().get();
+        List<Endpoint> unfenced =
+                all.stream().distinct().filter(ports.fenced().negate()).toList();
+        return unfenced.size() > 1 ? unfenced : all;
     }
 
     // ---- application threads -------------------------------------------------------------------------------------

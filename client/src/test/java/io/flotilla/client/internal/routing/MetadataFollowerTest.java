@@ -31,6 +31,7 @@ class MetadataFollowerTest {
         private final List<Endpoint> opened = new ArrayList<>();
         private final List<Request> requests = new ArrayList<>();
         private final List<ProbeListener> probes = new ArrayList<>();
+        private final List<Endpoint> probed = new ArrayList<>();
         private Listener listener;
         private int closed;
 
@@ -44,6 +45,7 @@ class MetadataFollowerTest {
 
         @Override
         public void probe(Endpoint broker, long timeoutMs, ProbeListener received) {
+            probed.add(broker);
             probes.add(received);
         }
 
@@ -358,5 +360,27 @@ class MetadataFollowerTest {
                 new MetadataUpdate.Topics(List.of(), List.of(ID))));
         assertThat(follower.view().topic("songs")).isNull();
         assertThat(follower.view().topic(ID)).isNull();
+    }
+
+    @Test
+    void firstBootstrapServerToRespondGetsTheFirstWatch() {
+        var live = follower.findLiveBootstrapServer();
+        assertThat(brokers.probed).containsExactlyInAnyOrder(ONE, TWO);
+
+        brokers.probes.get(1).alive();
+        assertThat(live).isCompletedWithValue(brokers.probed.get(1));
+        brokers.probes.get(0).alive();
+        following();
+        assertThat(brokers.opened).containsExactly(brokers.probed.get(1));
+    }
+
+    @Test
+    void bootstrapServerIsChosenOnceBothProbesHaveFailed() {
+        var live = follower.findLiveBootstrapServer();
+
+        brokers.probes.get(0).silent();
+        assertThat(live).isNotDone();
+        brokers.probes.get(1).silent();
+        assertThat(live).isCompleted();
     }
 }

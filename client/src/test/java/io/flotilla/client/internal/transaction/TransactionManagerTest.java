@@ -37,16 +37,14 @@ class TransactionManagerTest {
     private static final FlotillaError LOST = FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "no response");
 
     private final Brokers brokers = new Brokers();
+    private final List<Endpoint> known = new ArrayList<>(List.of(new Endpoint("bootstrap", 1)));
+    private CompletableFuture<Endpoint> live = CompletableFuture.completedFuture(known.get(0));
     private final List<Endpoint> fenced = new ArrayList<>();
     private final TransactionManager manager = new TransactionManager(
             "payments",
             new Backoff.Limits(10, 10),
             new TransactionManager.Ports(
-                    brokers,
-                    () -> List.of(new Endpoint("bootstrap", 1)),
-                    fenced::contains,
-                    () -> {},
-                    new SplittableRandom(1)));
+                    brokers, () -> live, () -> known, fenced::contains, () -> {}, new SplittableRandom(1)));
     private long nowNanos;
 
     /** Records the requests, and keeps the listener of the last one of each kind. */
@@ -363,5 +361,29 @@ class TransactionManagerTest {
         requests();
 
         assertThat(manager.lastError().message()).isEqualTo("no response from bootstrap:1");
+    }
+
+    @Test
+    void initGoesToTheBootstrapServerThatResponds() {
+        live = new CompletableFuture<>();
+        assertThat(manager.init()).isNotDone();
+        assertThat(requests()).isEmpty();
+
+        live.complete(new Endpoint("bootstrap", 2));
+        assertThat(requests()).containsExactly("init to bootstrap:2");
+    }
+
+    @Test
+    void retriesRotateOverTheUnfencedBrokers() {
+        known.addAll(List.of(new Endpoint("live", 1), new Endpoint("dead", 1)));
+        fenced.add(new Endpoint("dead", 1));
+        assertThat(manager.init()).isNotDone();
+
+        List<String> sent = new ArrayList<>();
+        for (int attempt = 0; attempt < 6; attempt++) {
+            sent.addAll(requests());
+            brokers.epoch.failed(LOST);
+        }
+        assertThat(sent).containsOnly("init to bootstrap:1", "init to live:1");
     }
 }
