@@ -13,7 +13,7 @@ import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.utility.MountableFile;
 
 /** Shifts the wall clock of one container's processes with libfaketime. The host's clock is never changed. */
-final class FakeTime {
+public final class FakeTime {
     private static final String LIBRARY = "/usr/lib/libfaketime.so";
     private static final String OFFSET_FILE = "/etc/flotilla/clock-offset";
 
@@ -32,7 +32,7 @@ final class FakeTime {
     }
 
     /** Call before the container starts. The offset is 0 until it is set. */
-    static void install(GenericContainer<?> container) {
+    public static void install(GenericContainer<?> container) {
         container
                 .withCopyFileToContainer(MountableFile.forHostPath(library().orElseThrow()), LIBRARY)
                 .withEnv(Map.of(

@@ -3,6 +3,7 @@ package io.flotilla.chaos.runbook;
 import com.github.dockerjava.api.model.BlkioRateDevice;
 import io.flotilla.chaos.cluster.ContainerCluster;
 import io.flotilla.chaos.cluster.ContainerNode;
+import io.flotilla.chaos.cluster.FakeTime;
 import io.flotilla.chaos.cluster.Host;
 import io.flotilla.chaos.fault.Health;
 import io.flotilla.client.Admin;
@@ -85,9 +86,13 @@ public final class Deployment implements AutoCloseable {
 
     /** Adds a host whose node would join the current ones as a broker and a future voter. Does not start it. */
     ContainerNode addHost() throws IOException {
+        return addHost(this::setUp);
+    }
+
+    private ContainerNode addHost(ContainerNode.Setup setup) throws IOException {
         Map<String, String> config = new TreeMap<>(sharedConfig);
         config.put(CONTROLLERS, controllers());
-        ContainerNode node = cluster.add(this::setUp);
+        ContainerNode node = cluster.add(setup);
         configs.put(node, config);
         Files.setAttribute(Files.createDirectories(configDirectory(node)), "unix:uid", NODE_UID);
         configure(
@@ -105,7 +110,17 @@ public final class Deployment implements AutoCloseable {
     }
 
     ContainerNode addBroker() throws IOException, InterruptedException {
-        ContainerNode node = addHost();
+        return startAsBroker(addHost());
+    }
+
+    ContainerNode addBrokerWithFakeTime() throws IOException, InterruptedException {
+        return startAsBroker(addHost((node, container) -> {
+            setUp(node, container);
+            FakeTime.install(container);
+        }));
+    }
+
+    private ContainerNode startAsBroker(ContainerNode node) throws IOException, InterruptedException {
         configure(
                 node,
                 Map.of("process.roles", "broker", "listeners", listeners(node).replaceFirst(",RAFT.*", "")));

@@ -41,7 +41,6 @@ record RoutineRunbooks(Deployment deployment, Operator operator) {
     private void diagnose() throws IOException, InterruptedException {
         expect(operator.open("monitoring.md").runAll(), "flotilla_partition_count");
         expect(operator.open("operations.md").runAll(), ORDERS);
-        operator.open("monitoring.md#full-key-value-store").runAll();
         operator.open("monitoring.md#finding-the-partition").runAll();
         expect(operator.open("monitoring.md#voter-down").run("describe"), "LiveVoters");
         operator.open("recovery.md").run("explain");

@@ -37,6 +37,8 @@ public final class Runbooks {
         deployment.createTopic(new NewTopic(ORDERS, 6, 3));
         deployment.write(ORDERS, 200);
         List<Runbook> runbooks = new ArrayList<>(new RoutineRunbooks(deployment, operator).all());
+        runbooks.addAll(new AlertRunbooks(deployment, operator).all());
+        runbooks.addAll(new CorruptionRunbooks(deployment, operator).all());
         runbooks.addAll(new RecoveryRunbooks(deployment, operator).all());
         runbooks.addAll(new SecurityRunbooks(deployment, operator).all());
         List<String> failures = new ArrayList<>();

@@ -3,6 +3,16 @@ package io.flotilla.chaos.runbook;
 import static io.flotilla.chaos.runbook.Runbooks.ORDERS;
 import static io.flotilla.chaos.runbook.Runbooks.expect;
 
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.JWSObject;
+import com.nimbusds.jose.Payload;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import io.flotilla.chaos.cluster.ContainerNode;
 import io.flotilla.chaos.runbook.Operator.Steps;
 import io.flotilla.chaos.runbook.Runbooks.Runbook;
@@ -24,6 +34,7 @@ record SecurityRunbooks(Deployment deployment, Operator operator) {
                 new Runbook("secure a running cluster, and add a listener", this::secure),
                 new Runbook("users, ACLs, quotas and clients", this::users),
                 new Runbook("console user", this::console),
+                new Runbook("JWT, and SASL without TLS", this::tokensAndPlaintext),
                 new Runbook("rotate the certificates and the CA", this::rotate));
     }
 
@@ -88,6 +99,65 @@ record SecurityRunbooks(Deployment deployment, Operator operator) {
         operator.open("security.md#curl-and-prometheus")
                 .with("alice", "viewer:PASSWORD")
                 .run("--user");
+    }
+
+    private void tokensAndPlaintext() throws IOException, InterruptedException {
+        Map<String, String> jwt = operator.open("security.md#jwt")
+                .with("https://login.example.com/jwks.json", "file:/etc/flotilla/jwks.json")
+                .properties();
+        String keys = issueToken();
+        operator.rollingRestart(node -> {
+            deployment.install(node, "jwks.json", keys);
+            deployment.configure(node, jwt);
+            deployment.configure(
+                    node,
+                    Map.of(
+                            "listener.security.protocol.map", "CLIENT:SASL_SSL,INTERNAL:SSL,OUTSIDE:SASL_PLAINTEXT",
+                            "listener.name.outside.ssl.keystore.type", "",
+                            "listener.name.outside.ssl.keystore.location", ""));
+        });
+        String config = operator.open("security.md#command-line-and-java-client")
+                .with("/path/to/", "")
+                .block("properties")
+                .replaceAll("sasl\\..*\n", "");
+        Files.writeString(
+                deployment.home().resolve("token.properties"),
+                config + "sasl.mechanism=OAUTHBEARER\nsasl.oauthbearer.token.endpoint.url=file:"
+                        + deployment.home().resolve("token"));
+        expect(
+                operator.shell("flotilla topics --list --command-config token.properties --bootstrap-server "
+                        + deployment.cluster().bootstrapServers()),
+                ORDERS);
+        expect(
+                operator.open("security.md#kafka-clients")
+                        .with(":9092", ":9192")
+                        .with("SASL_SSL", "SASL_PLAINTEXT")
+                        .with("alice", "viewer")
+                        .runAll(),
+                Deployment.VALUE);
+    }
+
+    /** Writes a token of the console's user, and returns the key set that verifies it. */
+    private String issueToken() throws IOException {
+        try {
+            ECKey key = new ECKeyGenerator(Curve.P_256).generate();
+            var token = new JWSObject(
+                    new JWSHeader(JWSAlgorithm.ES256),
+                    new Payload(Map.<String, Object>of(
+                            "iss",
+                            "https://login.example.com",
+                            "aud",
+                            "flotilla",
+                            "sub",
+                            "viewer",
+                            "exp",
+                            Integer.MAX_VALUE)));
+            token.sign(new ECDSASigner(key));
+            Files.writeString(deployment.home().resolve("token"), token.serialize());
+            return new JWKSet(key).toString();
+        } catch (JOSEException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     private void rotate() throws IOException, InterruptedException {
