@@ -46,6 +46,9 @@ public final class BacklogCommand implements Callable<Integer> {
     private static final long WARM_UP_INTERVAL_NANOS = 1_000_000;
     private static final int ALONE_SECONDS = 10;
 
+    /** After a single one, the JIT compilers still use more CPU than the consumers. */
+    private static final int WARM_UP_READS = 10;
+
     private final Clock clock = new SystemClock();
 
     @Option(names = "--backlog-mib", defaultValue = "2048", description = "16 to 4096 (default ${DEFAULT-VALUE})")
@@ -91,8 +94,12 @@ public final class BacklogCommand implements Callable<Integer> {
                     create(admin, BACKLOG + i, List.of(1));
                     fill(cluster, BACKLOG + i, records);
                 }
-                cluster.evictFromPageCache(BACKLOG);
-                readers.request("read"); // warms up the JVMs, also for reads from disk
+                for (int i = 0; i < WARM_UP_READS; i++) {
+                    if (i == 0 || i == WARM_UP_READS - 1) {
+                        cluster.evictFromPageCache(BACKLOG); // reads from disk take other code paths
+                    }
+                    readers.request("read");
+                }
                 cluster.evictFromPageCache(BACKLOG);
                 writeUntil(after(warmUpSeconds), producer, WARM_UP_INTERVAL_NANOS);
                 if (niceConsumers) {
