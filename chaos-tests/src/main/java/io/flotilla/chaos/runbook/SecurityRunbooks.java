@@ -102,9 +102,7 @@ record SecurityRunbooks(Deployment deployment, Operator operator) {
     }
 
     private void tokensAndPlaintext() throws IOException, InterruptedException {
-        Map<String, String> jwt = operator.open("security.md#jwt")
-                .with("https://login.example.com/jwks.json", "file:/etc/flotilla/jwks.json")
-                .properties();
+        Map<String, String> jwt = operator.open("security.md#jwt").properties();
         String keys = issueToken();
         operator.rollingRestart(node -> {
             deployment.install(node, "jwks.json", keys);
@@ -112,6 +110,7 @@ record SecurityRunbooks(Deployment deployment, Operator operator) {
             deployment.configure(
                     node,
                     Map.of(
+                            "sasl.oauthbearer.jwks.endpoint.url", "file:/etc/flotilla/jwks.json",
                             "listener.security.protocol.map", "CLIENT:SASL_SSL,INTERNAL:SSL,OUTSIDE:SASL_PLAINTEXT",
                             "listener.name.outside.ssl.keystore.type", "",
                             "listener.name.outside.ssl.keystore.location", ""));

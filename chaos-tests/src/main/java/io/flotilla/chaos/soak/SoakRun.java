@@ -66,9 +66,12 @@ public final class SoakRun {
      * @throws IllegalStateException if a node exits, or cannot be started or replaced
      */
     public boolean run() throws IOException, InterruptedException {
-        Capability.LOOP_DISKS.missing().ifPresent(reason -> {
-            throw new IllegalStateException(reason);
-        });
+        Capability.LOOP_DISKS
+                .missing()
+                .or(() -> Capability.FAKE_TIME.missing().filter(reason -> settings.runbooks()))
+                .ifPresent(reason -> {
+                    throw new IllegalStateException(reason);
+                });
         Engine.require(settings.image(), "scripts/build-image.sh");
         Files.createDirectories(settings.folder());
         out.printf(
