@@ -22,7 +22,7 @@ record AlertRunbooks(Deployment deployment, Operator operator) {
         return List.of(
                 new Runbook("wrong clock", this::wrongClock),
                 new Runbook("discarded queue records", this::discardedRecords),
-                new Runbook("full key-value store; follower fetching off", this::fullStore));
+                new Runbook("full key-value store", this::fullStore));
     }
 
     private void wrongClock() throws IOException, InterruptedException {
@@ -67,15 +67,12 @@ record AlertRunbooks(Deployment deployment, Operator operator) {
             operator.open("monitoring.md#full-key-value-store").runAll();
             kv.delete("/fill/0");
             kv.put("/fill/0", new byte[VALUE_BYTES]);
-            // The second change shares the restart. Its space is an empty value in the file.
-            operator.rollingRestart(node ->
-                    deployment.configure(node, Map.of("kv.max.bytes", "18000000", "replica.selector.class", " ")));
+            operator.rollingRestart(node -> deployment.configure(node, Map.of("kv.max.bytes", "18000000")));
             kv.put("/fill/" + keys, new byte[VALUE_BYTES]);
             for (int i = 0; i <= keys; i++) {
                 kv.delete("/fill/" + i);
             }
         }
-        expect(operator.open("racks.md").with("-C", "-C -c 1").run("kcat"), Deployment.VALUE);
     }
 
     /** Returns the number of keys that fitted. */

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The runbooks for a healthy cluster: monitoring, operations, scaling, racks, sizing and upgrading. */
 record RoutineRunbooks(Deployment deployment, Operator operator) {
@@ -174,11 +175,30 @@ record RoutineRunbooks(Deployment deployment, Operator operator) {
     private void racks() throws IOException, InterruptedException {
         Iterator<String> racks = List.of("zone-a", "zone-b", "zone-c").iterator();
         operator.rollingRestart(node -> deployment.configure(node, Map.of("broker.rack", racks.next())));
+        readFromZoneA("from-follower", deployment.nodes().get(0));
+        // The space is an empty value in the file.
+        operator.rollingRestart(node -> deployment.configure(node, Map.of("replica.selector.class", " ")));
+        readFromZoneA("from-leader", deployment.nodes().get(1));
+    }
+
+    /** Reads a new topic that is led in zone-b, and requires that the given node serves it. */
+    private void readFromZoneA(String topic, ContainerNode server) throws IOException, InterruptedException {
+        List<Integer> replicas =
+                Stream.of(1, 0, 2).map(i -> deployment.nodes().get(i).id()).toList();
+        deployment.createTopic(new NewTopic(topic, 0, 0, Map.of(), Map.of(0, replicas)));
+        deployment.write(topic, 1);
         Steps steps = operator.open("racks.md")
+                .with(ORDERS, topic)
                 .with("--topic", "--from-beginning --max-messages 1 --topic")
                 .with("-C", "-C -c 1");
-        expect(steps.run("console-consumer"), Deployment.VALUE);
-        expect(steps.run("kcat"), Deployment.VALUE);
+        String bytesOut = "curl " + server.address() + ":9095/metrics | grep ^flotilla_bytes_out_total";
+        for (String client : List.of("console-consumer", "kcat")) {
+            String before = operator.shell(bytesOut);
+            expect(steps.run(client), Deployment.VALUE);
+            if (operator.shell(bytesOut).equals(before)) {
+                throw new IllegalStateException(client + " did not read " + topic + " from node " + server.id());
+            }
+        }
     }
 
     private Map<String, String> config(Map<String, String> more) {
