@@ -197,9 +197,8 @@ node_property() {
 # node_endpoint N LISTENER: the advertised HOST:PORT; empty if the node has no such listener.
 node_endpoint() {
   local listeners
-  listeners=$(node_property "$1" advertised.listeners)
-  [ -n "$listeners" ] || listeners=$(node_property "$1" listeners)
-  tr ',' '\n' <<<"$listeners" | sed -n "s#^[[:space:]]*$2://##p"
+  listeners=,$(node_property "$1" advertised.listeners),$(node_property "$1" listeners)
+  if [[ ${listeners//[[:space:]]/} =~ ,"$2"://([^,]*) ]]; then printf '%s\n' "${BASH_REMATCH[1]}"; fi
 }
 
 # node_http N: the advertised HTTP address; empty if HTTP is disabled. It defaults to INTERNAL's port plus 2.

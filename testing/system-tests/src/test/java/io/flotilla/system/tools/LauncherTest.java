@@ -94,6 +94,22 @@ class LauncherTest {
         assertThat(run).isEqualTo(new Shell.Run(0, "a:1\na:2,a:12,b:2\na:4"));
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "listeners=CLIENT://0.0.0.0:1,INTERNAL://b:2\nadvertised.listeners=CLIENT://a:1\n",
+                "listeners=CLIENT://a:1 , INTERNAL://0.0.0.0:2\nadvertised.listeners=INTERNAL://b:2"
+            })
+    void listenerThatIsNotAdvertisedKeepsItsAddress(String text) throws Exception {
+        Files.writeString(Files.createDirectory(folder.resolve("node-1")).resolve("server.properties"), text);
+
+        Shell.Run run = Shell.run(
+                Map.of("FLOTILLA_CLUSTER", folder.toString()),
+                "set -euo pipefail; . " + SCRIPTS + "/lib.sh; cluster_endpoints; node_endpoint 1 RAFT; node_http 1");
+
+        assertThat(run).isEqualTo(new Shell.Run(0, "a:1\nb:4"));
+    }
+
     @Test
     void jdkOnThePathIsAccepted() throws Exception {
         Path machine = machineWith("java", "javac", "mvn");
