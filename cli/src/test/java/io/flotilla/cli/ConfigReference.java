@@ -154,6 +154,8 @@ final class ConfigReference {
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS ->
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS, "how far a timestamp may be in the future");
             case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");
+            case RETENTION_SHARE_GROUPS -> "share groups whose unfinished records retention and compaction keep";
+            case PARTITION_MAX_BYTES -> "size at which a partition rejects new records; -1 for no limit";
             case ERRORS_DEADLETTERQUEUE_GROUP_ENABLE ->
                 new TopicDoc("", "whether share groups may write dead letters to the topic");
             case FLUSH_MESSAGES, FLUSH_MS ->

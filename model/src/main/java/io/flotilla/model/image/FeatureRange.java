@@ -85,6 +85,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a broker config holds the rate that a temporary throttle replaced. */
     public static final int SAVED_THROTTLE = 15;
 
+    /** From this level on: retention can wait for share groups, and so {@link Queues} can be created. */
+    public static final int QUEUES = 15;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -41,6 +41,8 @@ public enum TopicConfigKey {
 
     ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
             "errors.deadletterqueue.group.enable", "false", BOOLEAN, FeatureRange.SHARE_GROUPS),
+    RETENTION_SHARE_GROUPS("retention.share.groups", "", Values.GROUPS, FeatureRange.QUEUES),
+    PARTITION_MAX_BYTES("partition.max.bytes", "-1", longsFrom(-1), FeatureRange.QUEUES),
     // The following keys have no effect.
     FLUSH_MESSAGES("flush.messages", Values.UNLIMITED, longsFrom(1), FeatureRange.KAFKA_PARITY),
     FLUSH_MS("flush.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.KAFKA_PARITY),
@@ -173,6 +175,10 @@ public enum TopicConfigKey {
 
     private static final class Values {
         static final String UNLIMITED = "9223372036854775807";
+        static final ValidValues GROUPS = new ValidValues(
+                ConfigType.LIST,
+                "a list of up to " + Queues.RETAINING_GROUPS_MAX + " group ids",
+                Queues::isValidGroupList);
         static final ValidValues CODECS = oneOf("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd");
         static final ValidValues GZIP_LEVELS = new ValidValues(
                 ConfigType.INT,

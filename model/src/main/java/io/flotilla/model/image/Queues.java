@@ -1,0 +1,39 @@
+package io.flotilla.model.image;
+
+import java.util.List;
+import java.util.Map;
+
+/** A queue is a topic that is retained for the share group of the same name. So is its dead-letter topic. */
+public final class Queues {
+    static final int RETAINING_GROUPS_MAX = 16;
+
+    private static final String DEAD_LETTER_SUFFIX = ".dlq";
+
+    private Queues() {}
+
+    public static boolean isQueue(TopicImage topic) {
+        return !topic.name().endsWith(DEAD_LETTER_SUFFIX)
+                && retainingGroups(topic.configs()).contains(topic.name());
+    }
+
+    /** The name of a queue's dead-letter topic, and of the share group that it is retained for. */
+    public static String deadLetters(String queue) {
+        return queue + DEAD_LETTER_SUFFIX;
+    }
+
+    /** The share groups whose unfinished records a topic with these configs keeps. */
+    public static List<String> retainingGroups(Map<String, String> configs) {
+        return split(TopicConfigKey.RETENTION_SHARE_GROUPS.valueIn(configs));
+    }
+
+    static boolean isValidGroupList(String value) {
+        List<String> groups = split(value);
+        return groups.size() <= RETAINING_GROUPS_MAX
+                && groups.stream()
+                        .allMatch(group -> GroupConfigKey.validateGroup(group).isEmpty());
+    }
+
+    private static List<String> split(String value) {
+        return value.isEmpty() ? List.of() : List.of(value.split(",", -1));
+    }
+}
