@@ -129,13 +129,9 @@ final class ConfigReference {
             case RETENTION_MS ->
                 new TopicDoc(ServerKey.LOG_RETENTION_MS, "age at which a segment is deleted; -1 for never");
             case RETENTION_BYTES ->
-                new TopicDoc(
-                        ServerKey.LOG_RETENTION_BYTES,
-                        "old segments are deleted while the rest hold this much; negative for no limit");
+                new TopicDoc(ServerKey.LOG_RETENTION_BYTES, "size that deletion leaves; negative for no limit");
             case FILE_DELETE_DELAY_MS ->
-                new TopicDoc(
-                        ServerKey.LOG_SEGMENT_DELETE_DELAY_MS,
-                        "how long a deleted segment stays on disk, up to 24 days");
+                new TopicDoc(ServerKey.LOG_SEGMENT_DELETE_DELAY_MS, "how long deleted files stay, up to 24 days");
             case CLEANUP_POLICY -> new TopicDoc(ServerKey.LOG_CLEANUP_POLICY, "retention, compaction, both or neither");
             case MIN_CLEANABLE_DIRTY_RATIO ->
                 new TopicDoc(ServerKey.LOG_CLEANER_MIN_CLEANABLE_RATIO, "uncompacted share that triggers compaction");
@@ -154,8 +150,8 @@ final class ConfigReference {
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS ->
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS, "how far a timestamp may be in the future");
             case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");
-            case RETENTION_SHARE_GROUPS -> "share groups whose unfinished records retention and compaction keep";
-            case PARTITION_MAX_BYTES -> "size at which a partition rejects new records; -1 for no limit";
+            case RETENTION_SHARE_GROUPS -> new TopicDoc("", "share groups whose unfinished records are kept");
+            case PARTITION_MAX_BYTES -> new TopicDoc("", "size at which writes are rejected; -1 for no limit");
             case ERRORS_DEADLETTERQUEUE_GROUP_ENABLE ->
                 new TopicDoc("", "whether share groups may write dead letters to the topic");
             case FLUSH_MESSAGES, FLUSH_MS ->

@@ -57,7 +57,11 @@ final class ConfigsScript extends KafkaScript {
         alter("delete.retention.ms", "1", OpType.SET);
         List<ConfigEntry> entries = describe(TOPIC).entries().stream()
                 .filter(entry -> !List.of(
-                                "durability", "add.replicas.on.uncordon", "errors.deadletterqueue.group.enable")
+                                "durability",
+                                "add.replicas.on.uncordon",
+                                "retention.share.groups",
+                                "partition.max.bytes",
+                                "errors.deadletterqueue.group.enable")
                         .contains(entry.name()))
                 .sorted(Comparator.comparing(ConfigEntry::name))
                 .toList();
