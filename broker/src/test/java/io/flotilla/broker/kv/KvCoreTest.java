@@ -123,6 +123,37 @@ class KvCoreTest {
     }
 
     @Test
+    void aFullStoreGrantsLocksUntilTheirReserveIsUsedUp() {
+        store.write("/big", "x".repeat(65_200));
+        long lease = store.grant(1_000);
+
+        for (int i = 0; i < 4; i++) {
+            assertThat(store.lock("/l" + i, lease, "r" + i, false).getHeld()).isTrue();
+        }
+
+        assertThatThrownBy(() -> store.lock("/l4", lease, "r4", false)).hasMessageContainingAll("STORE_FULL", "4096");
+        assertThatThrownBy(() -> store.write("/more", "")).hasMessageContaining("STORE_FULL");
+    }
+
+    @Test
+    void aStoreFarAboveALoweredLimitGrantsLocks() {
+        store.write("/big", "x".repeat(60_000));
+        var small = new KvFixture(new KvSettings(16_384, 16_384, 1L << 30));
+        small.log.putAll(store.log);
+        small.failOver();
+
+        assertThat(small.lock("/l", small.grant(1_000), "r", false).getHeld()).isTrue();
+    }
+
+    @Test
+    void theRequestIdOfALockCannotBeUsedForAnother() {
+        long lease = store.grant(1_000);
+        store.lock("/a", lease, "r", false);
+
+        assertThatThrownBy(() -> store.lock("/b", lease, "r", false)).hasMessageContaining("request_id 'r'");
+    }
+
+    @Test
     void aNewLeaderRestartsTheTimeToLiveAndExpiryDeletesAllKeysInOneRevision() {
         long lease = store.grant(1_000);
         store.commit(store.txn(put("/a", "1", lease), put("/b", "1", lease), put("/kept", "1", lease)));

@@ -47,6 +47,7 @@ final class ConsumeFixture extends ManualLoop implements Transports {
     final MemoryBudget budget = new MemoryBudget(64 << 20, 10_000, this);
     final FakeLeader leader = new FakeLeader(this);
     final FakeCoordinator coordinator = new FakeCoordinator();
+    final GatewayContext context;
     long peakBytes;
     List<String> watchedTopics = List.of();
 
@@ -106,7 +107,7 @@ final class ConsumeFixture extends ManualLoop implements Transports {
                 () -> CompletableFuture.completedFuture(1L),
                 (revision, caller) -> CompletableFuture.completedFuture(image),
                 Authorizer.DISABLED);
-        api = new ConsumeApi(new GatewayContext(
+        context = new GatewayContext(
                 BROKER,
                 () -> image,
                 () -> controllerLost,
@@ -116,7 +117,8 @@ final class ConsumeFixture extends ManualLoop implements Transports {
                 List.of(this),
                 budget,
                 this,
-                () -> new UUID(0, 0)));
+                () -> new UUID(0, 0));
+        api = new ConsumeApi(context);
     }
 
     void createTopic(TopicId id) {

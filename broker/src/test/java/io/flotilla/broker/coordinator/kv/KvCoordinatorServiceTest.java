@@ -7,6 +7,7 @@ import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
 import io.flotilla.broker.kv.KvSettings;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvResponse;
@@ -19,6 +20,9 @@ import io.flotilla.proto.v1.KeyOperation;
 import io.flotilla.proto.v1.LockRequest;
 import io.flotilla.proto.v1.PutRequest;
 import io.flotilla.proto.v1.TxnRequest;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -26,8 +30,14 @@ class KvCoordinatorServiceTest {
     private static final int WAIT_MS = 5_000;
 
     private final RuntimeFixture broker = new RuntimeFixture(KvCoordinatorService.TOPIC);
-    private final KvCoordinatorService store =
-            new KvCoordinatorService(broker.ports(), new KvSettings(1 << 20, 1 << 20, 1 << 20), Authorizer.DISABLED);
+    private final Set<String> superUsers = new HashSet<>(Set.of("User:alice"));
+    private final KvCoordinatorService store = new KvCoordinatorService(
+            broker.ports(),
+            new KvSettings(1 << 20, 1 << 20, 1 << 20),
+            new Authorizer(
+                    new Authorizer.Settings(true, superUsers, false),
+                    () -> Optional.of(MetadataImage.EMPTY),
+                    Authorizer.DISABLED.audit()));
 
     KvCoordinatorServiceTest() {
         broker.listen(store).atFeatureLevel(FeatureRange.KV).elect(1);
@@ -100,6 +110,33 @@ class KvCoordinatorServiceTest {
         assertThatThrownBy(rejected::join).hasMessageContaining("128 watches");
     }
 
+    @Test
+    void requestIdWithOtherContentIsRejectedOnceTheFeatureLevelAllowsDigests() {
+        long undigested = put("/a", "old");
+        broker.atFeatureLevel(15);
+        long revision = put("/a", "new");
+        broker.elect(1);
+
+        assertThatThrownBy(() -> put("/b", "new")).hasMessageContainingAll("INVALID_REQUEST", "request_id 'new'");
+        assertThat(put("/a", "new")).isEqualTo(revision);
+        assertThat(put("/b", "old")).isEqualTo(undigested);
+    }
+
+    @Test
+    void renewalIsDeniedOnceTheOwnerMayNotWrite() {
+        long empty = grant(9_000);
+        long holder = grant(9_000);
+        result(lock(holder));
+
+        superUsers.clear();
+
+        for (long lease : new long[] {empty, holder}) {
+            var renewal =
+                    send(request().setKeepAlive(KeepAliveRequest.newBuilder().setLease(lease)));
+            assertThatThrownBy(() -> result(renewal)).hasMessageContaining("KEY_AUTHORIZATION_FAILED");
+        }
+    }
+
     private void assertWaitsForConfirmation(KvRequest.Builder request) {
         broker.log.holdConfirmations();
         var response = send(request);
@@ -111,12 +148,16 @@ class KvCoordinatorServiceTest {
     }
 
     private long put(String key) {
+        return put(key, key);
+    }
+
+    private long put(String key, String requestId) {
         long known = result(send(request().setDescribe(DescribeStoreRequest.getDefaultInstance())))
                 .getDescribe()
                 .getRevision();
         var put = KeyOperation.newBuilder().setPut(PutRequest.newBuilder().setKey(key));
         var txn = TxnRequest.newBuilder()
-                .setRequestId(key)
+                .setRequestId(requestId)
                 .setKnownRevision(known)
                 .addOperations(put);
         return result(send(request().setTxn(txn))).getTxn().getRevision();

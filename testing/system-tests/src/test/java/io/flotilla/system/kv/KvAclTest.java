@@ -78,6 +78,17 @@ class KvAclTest {
     }
 
     @Test
+    void aHolderLosesItsLockWithItsRightToWrite() throws Exception {
+        try (var kv = new Kv(NODE.config(Map.of()))) {
+            var lock = kv.lock("/revoked/l", kv.lease(Duration.ofSeconds(6)));
+
+            allow("/revoked/", "Read");
+
+            assertThat(lock.lost().get().message()).contains("WRITE on key '/revoked/l'");
+        }
+    }
+
+    @Test
     void clientsThatDoNotKnowKeysNeitherSeeNorDeleteTheirAcls() throws Exception {
         allow("/other/", "All");
         try (var kafka = org.apache.kafka.clients.admin.Admin.create(Map.of("bootstrap.servers", NODE.address(1)));

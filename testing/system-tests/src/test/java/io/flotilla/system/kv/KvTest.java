@@ -244,6 +244,41 @@ class KvTest {
     }
 
     @Test
+    void threadsThatShareALeaseExcludeEachOther() {
+        KvLease lease = kv.lease(TIMEOUT);
+        kv.put("/n", "0");
+        Runnable increments = () -> {
+            for (int i = 0; i < 50; i++) {
+                KvLock lock = kv.lock("/l", lease);
+                kv.put(
+                        "/n",
+                        Long.toString(Long.parseLong(kv.get("/n").orElseThrow().text()) + 1));
+                lock.close();
+            }
+        };
+
+        IntStream.range(0, 4)
+                .mapToObj(i -> CompletableFuture.runAsync(increments, task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+
+        assertThat(kv.get("/n").orElseThrow().text()).isEqualTo("200");
+    }
+
+    @Test
+    void closingANestedLockKeepsTheOuterOne() {
+        KvLease lease = kv.lease(TIMEOUT);
+        KvLease other = kv.lease(TIMEOUT);
+        KvLock outer = kv.lock("/l", lease);
+
+        kv.lock("/l", lease).close();
+
+        assertThat(kv.tryLock("/l", other, new byte[0], Duration.ZERO)).isEmpty();
+        outer.close();
+        assertThat(kv.tryLock("/l", other, new byte[0], Duration.ZERO)).isPresent();
+    }
+
+    @Test
     void aLockThatTheClientDoesNotKnowOfIsReleasedByTheNextRenewal() {
         KvLease lease = kv.lease(Duration.ofSeconds(9));
         try (var stub = new StubClient(CLUSTER.address(1))) { // as a call whose response was lost
