@@ -217,18 +217,19 @@ public final class Kv implements AutoCloseable {
     }
 
     /**
-     * Waits for a lock, in order of arrival. The lease is the owner: threads that share one share its locks. If the
-     * call fails but has got the lock, the next renewal releases it.
+     * Waits for a lock, in order of arrival. It excludes other threads, also those with the same lease, which join the
+     * store's queue one at a time. It is re-entrant: the holding thread gets the same token and keeps the first value,
+     * and must close each result. If the call fails but has got the lock, the next renewal releases it.
      *
      * @param value shown to those who list or watch {@code name + "/"}, such as the candidate's address in an election
      * @return empty if the timeout expires first
      */
     public Optional<KvLock> tryLock(String name, KvLease lease, byte[] value, Duration timeout) {
-        return lease.acquire(() -> await(name, lease, value, timeout));
+        long waitEndNanos = deadline(timeout);
+        return lease.locks.acquire(name, waitEndNanos, () -> await(name, lease, value, waitEndNanos));
     }
 
-    private Optional<LockToken> await(String name, KvLease lease, byte[] value, Duration timeout) {
-        long waitEndNanos = deadline(timeout);
+    private Optional<LockToken> await(String name, KvLease lease, byte[] value, long waitEndNanos) {
         var request =
                 LockRequest.newBuilder().setName(name).setLease(lease.id()).setValue(ByteString.copyFrom(value));
         do {

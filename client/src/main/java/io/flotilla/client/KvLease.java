@@ -11,15 +11,10 @@ import io.flotilla.proto.v1.LockToken;
 import io.flotilla.proto.v1.RevokeLeaseRequest;
 import io.flotilla.proto.v1.UnlockRequest;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,19 +22,13 @@ import org.slf4j.LoggerFactory;
 public final class KvLease implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KvLease.class);
 
+    final LeaseLocks locks;
+
     private final Kv kv;
     private final long id;
     private final long ttlNanos;
     private final Thread renewer;
     private final CompletableFuture<FlotillaError> lost = new CompletableFuture<>();
-
-    /** By token. */
-    private final Map<Long, KvLock> locks = new ConcurrentHashMap<>();
-
-    /** How many calls for a lock have started and ended. Any other lock that the lease holds is unwanted. */
-    private final AtomicLong acquiresStarted = new AtomicLong();
-
-    private final AtomicLong acquiresEnded = new AtomicLong();
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /** When the last successful grant or renewal was sent. The store's leader counts from a later time. */
@@ -47,6 +36,7 @@ public final class KvLease implements AutoCloseable {
 
     KvLease(Kv kv, GrantLeaseResponse granted, long sentNanos) {
         this.kv = kv;
+        this.locks = new LeaseLocks(kv.clock, this::unlock);
         this.id = granted.getLease();
         this.ttlNanos = TimeUnit.MILLISECONDS.toNanos(granted.getTtlMs());
         this.renewedNanos = sentNanos;
@@ -101,8 +91,7 @@ public final class KvLease implements AutoCloseable {
     }
 
     private void renew() {
-        long ended = acquiresEnded.get();
-        List<KvLock> held = List.copyOf(locks.values());
+        List<LockToken> held = locks.held();
         long[] sentNanos = new long[1];
         KeepAliveResponse response = kv.calls.call(
                 KvCalls.KEEP_ALIVE,
@@ -113,18 +102,7 @@ public final class KvLease implements AutoCloseable {
                 Math.min(KvCalls.ATTEMPT_NANOS, ttlNanos / 5),
                 renewedNanos + ttlNanos);
         renewedNanos = sentNanos[0];
-        for (KvLock lock : held) {
-            if (!response.getLocksList().contains(lock.message()) && locks.remove(lock.token(), lock)) {
-                lock.lost.complete(FlotillaError.notApplied(
-                        ErrorCode.LEASE_NOT_FOUND, "the key of lock '" + lock.name() + "' was deleted"));
-            }
-        }
-        if (acquiresStarted.get() == ended) {
-            response.getLocksList().stream()
-                    .filter(lock -> !locks.containsKey(lock.getToken()))
-                    .findFirst()
-                    .ifPresent(this::releaseUnwanted);
-        }
+        locks.onRenewed(held, response.getLocksList()).ifPresent(this::releaseUnwanted);
     }
 
     /** Releases a lock whose acquisition or release has failed. If this fails too, the next renewal tries again. */
@@ -135,6 +113,7 @@ public final class KvLease implements AutoCloseable {
                     () -> UnlockRequest.newBuilder().setLock(lock).build(),
                     ttlNanos / 5,
                     renewedNanos + ttlNanos / 3);
+            locks.onReleased(lock);
         } catch (FlotillaException e) {
             LOG.debug("Failed to release lock {}: {}", lock.getName(), e.error());
         }
@@ -142,7 +121,7 @@ public final class KvLease implements AutoCloseable {
 
     private void onLost(FlotillaError reason) {
         lost.complete(reason);
-        locks.values().forEach(lock -> lock.lost.complete(lost.join()));
+        locks.onLeaseLost(lost.join());
     }
 
     /** Throws if the lease is lost. */
@@ -152,21 +131,9 @@ public final class KvLease implements AutoCloseable {
         }
     }
 
-    Optional<KvLock> acquire(Supplier<Optional<LockToken>> call) {
-        acquiresStarted.incrementAndGet();
-        try {
-            Optional<KvLock> lock =
-                    call.get().map(token -> locks.computeIfAbsent(token.getToken(), absent -> new KvLock(this, token)));
-            check();
-            return lock;
-        } finally {
-            acquiresEnded.incrementAndGet();
-        }
-    }
-
-    void unlock(KvLock lock) {
-        if (locks.remove(lock.token(), lock) && !closed.get()) {
-            kv.unlock(lock.message());
+    private void unlock(LockToken lock) {
+        if (!closed.get()) {
+            kv.unlock(lock);
         }
     }
 

@@ -5,17 +5,18 @@ import io.flotilla.proto.v1.LockToken;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A lock that a lease holds. A pause can outlast the lease without this process noticing in time, so pass the
- * {@link #token} to whatever the lock protects. Thread-safe. Closing it releases the lock.
+ * One acquisition of a lock. A pause can outlast the lease without this process noticing in time, so pass the
+ * {@link #token} to whatever the lock protects. Thread-safe: any thread may close it. Closing the last open acquisition
+ * releases the lock.
  */
 public final class KvLock implements AutoCloseable {
     final CompletableFuture<FlotillaError> lost = new CompletableFuture<>();
 
-    private final KvLease lease;
+    private final LeaseLocks locks;
     private final LockToken message;
 
-    KvLock(KvLease lease, LockToken message) {
-        this.lease = lease;
+    KvLock(LeaseLocks locks, LockToken message) {
+        this.locks = locks;
         this.message = message;
     }
 
@@ -43,6 +44,6 @@ public final class KvLock implements AutoCloseable {
     /** @throws FlotillaException if no broker responds; a later renewal of the lease then releases the lock */
     @Override
     public void close() {
-        lease.unlock(this);
+        locks.close(this);
     }
 }
