@@ -10,10 +10,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** Runs a command while holding a lock, and stops it when the lock is lost. */
@@ -21,7 +20,7 @@ final class LockedCommand {
     /** How long the tool may take after a signal: to stop the command, and then to release the lock. */
     static final Duration STOP_TIMEOUT = Duration.ofSeconds(12);
 
-    private static final long KILL_AFTER_MS = 5_000;
+    private static final Duration KILL_AFTER = Duration.ofSeconds(5);
 
     @Option(
             names = "--ttl-ms",
@@ -64,29 +63,19 @@ final class LockedCommand {
 
     private static int runWhileHeld(KvLock lock, List<String> command, CompletableFuture<?> interrupted)
             throws IOException, CommandFailure, InterruptedException {
-        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-        builder.environment().put("FLOTILLA_LOCK_TOKEN", Long.toString(lock.token()));
-        Process process = builder.start();
+        var group = new ProcessGroup(command, Map.of("FLOTILLA_LOCK_TOKEN", Long.toString(lock.token())));
+        Process process = group.leader;
         CompletableFuture<FlotillaError> lost = lock.lost();
         CompletableFuture.anyOf(process.onExit(), lost, interrupted).join();
-        if (process.isAlive()) {
-            stop(process);
+        if (lost.isDone() || interrupted.isDone() || process.exitValue() != 0) {
+            group.stop(KILL_AFTER);
+        } else {
+            group.detach(); // the purpose of the command may be to start a daemon
         }
         if (lost.isDone()) {
             throw new CommandFailure("lock '" + lock.name() + "' was lost, so the command was stopped: "
                     + lost.join().message());
         }
         return process.waitFor();
-    }
-
-    /** Sends SIGTERM to the command and its descendants, and later SIGKILL. */
-    private static void stop(Process process) {
-        List<ProcessHandle> all = Stream.concat(Stream.of(process.toHandle()), process.descendants())
-                .toList();
-        all.forEach(ProcessHandle::destroy);
-        CompletableFuture.allOf(all.stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
-                .completeOnTimeout(null, KILL_AFTER_MS, TimeUnit.MILLISECONDS)
-                .join();
-        all.forEach(ProcessHandle::destroyForcibly);
     }
 }
