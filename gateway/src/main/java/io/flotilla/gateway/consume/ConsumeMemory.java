@@ -10,9 +10,15 @@ import io.flotilla.broker.network.MemoryPool;
  * @param polls the responses of long polls; a stream never waits for this pool
  * @param fetches batches that are in flight or not yet delivered
  * @param decompression decompressed batches; a separate pool, since streams wait for it while holding fetch leases
+ * @param watches large responses of key watches, from their request until they are sent
  */
 record ConsumeMemory(
-        MemoryBudget budget, MemoryPool state, MemoryPool polls, MemoryPool fetches, MemoryPool decompression) {
+        MemoryBudget budget,
+        MemoryPool state,
+        MemoryPool polls,
+        MemoryPool fetches,
+        MemoryPool decompression,
+        MemoryPool watches) {
     static ConsumeMemory of(MemoryBudget budget) {
         long limit = budget.limitBytes();
         return new ConsumeMemory(
@@ -20,6 +26,7 @@ record ConsumeMemory(
                 new MemoryPool(limit / 2, delta -> {}),
                 new MemoryPool(limit / 32, budget::addPooled),
                 new MemoryPool(limit / 8, budget::addPooled),
-                new MemoryPool(limit / 16, budget::addPooled));
+                new MemoryPool(limit / 16, budget::addPooled),
+                new MemoryPool(limit / 8, budget::addPooled));
     }
 }

@@ -2,28 +2,31 @@ package io.flotilla.gateway.consume;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.kv.KvLimits;
 import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.network.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.internal.v1.PollChanges;
+import io.flotilla.proto.internal.v1.KvRequest;
+import io.flotilla.proto.internal.v1.KvResponse;
 import io.flotilla.proto.internal.v1.PolledChanges;
-import io.flotilla.proto.v1.GetRequest;
 import io.flotilla.proto.v1.KeyEvent;
 import io.flotilla.proto.v1.KeyValue;
-import io.flotilla.proto.v1.ListRequest;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.proto.v1.WatchKeysResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch of the key-value store. It asks the leader for more only while the client keeps up, so it buffers nothing,
- * and a failover only repeats a request. Confined to the loop.
+ * A watch of the key-value store. It asks the leader for more only while the client keeps up, and a failover only
+ * repeats a request. A large response has a lease from before it is requested until the memory budget has room to send
+ * it. Confined to the loop.
  */
 final class WatchSession extends AbstractSession<WatchKeysResponse> {
     /** A small poll, and the request. */
@@ -42,6 +45,9 @@ final class WatchSession extends AbstractSession<WatchKeysResponse> {
 
     private boolean more;
     private boolean reading;
+    private CompletableFuture<?> lastRead = CompletableFuture.completedFuture(true);
+    private @Nullable Lease lease;
+    private @Nullable WatchKeysResponse unsent;
 
     WatchSession(
             GatewayContext context,
@@ -68,43 +74,72 @@ final class WatchSession extends AbstractSession<WatchKeysResponse> {
 
     @Override
     long advance(long now) {
-        if (reading || !sink.isReady()) {
+        if (unsent != null) {
+            if (!kv.maySend(unsent)) {
+                return KvApi.MEMORY_RETRY_NANOS;
+            }
+            sink.send(unsent);
+            releaseResources();
+        }
+        if (reading) {
+            return NEVER;
+        } else if (!sink.isReady()) {
+            releaseResources();
             return NEVER;
         }
         kv.check(request, caller); // the ACLs may have changed
-        if (snapshotKey == null) {
-            var poll = PollChanges.newBuilder()
-                    .setKey(request.getKey())
-                    .setPrefix(request.getPrefix())
-                    .setAfterRevision(revision)
-                    .setLarge(more);
-            read(kv.poll(poll.build(), caller), this::onPolled);
-        } else if (request.getPrefix()) {
-            var list = ListRequest.newBuilder()
-                    .setPrefix(request.getKey())
-                    .setStartAfter(snapshotKey)
-                    .setRevision(revision);
-            read(
-                    kv.list(list.build(), caller),
-                    page -> onPage(page.getEntriesList(), page.getRevision(), page.getMore()));
-        } else {
-            read(
-                    kv.get(GetRequest.newBuilder().setKey(request.getKey()).build(), caller),
-                    found -> onPage(
-                            found.hasEntry() ? List.of(found.getEntry()) : List.of(), found.getRevision(), false));
+        if (lease == null && (more || snapshotKey != null)) {
+            lease = memory.watches().acquire(largeResponseBytesMax(), this::wake);
+        }
+        if (lease == null || lease.isGranted()) {
+            readNext();
         }
         return NEVER;
     }
 
-    private <T> void read(CompletableFuture<T> response, Consumer<T> onResponse) {
+    private int largeResponseBytesMax() {
+        return snapshotKey == null
+                ? KvLimits.PAGE_BYTES + KvLimits.TXN_BYTES_MAX
+                : KvLimits.VALUE_BYTES_MAX + (request.getPrefix() ? KvLimits.PAGE_BYTES : 0);
+    }
+
+    private void readNext() {
+        KvRequest.Builder next = KvRequest.newBuilder();
+        if (snapshotKey == null) {
+            next.getPollBuilder()
+                    .setKey(request.getKey())
+                    .setPrefix(request.getPrefix())
+                    .setAfterRevision(revision)
+                    .setLarge(more);
+            read(next.setWaitMs(more ? 0 : KvApi.POLL_MS), KvResponse::getPoll, this::onPolled);
+        } else if (request.getPrefix()) {
+            next.getListBuilder()
+                    .setPrefix(request.getKey())
+                    .setStartAfter(snapshotKey)
+                    .setRevision(revision);
+            read(next, KvResponse::getList, page -> onPage(page.getEntriesList(), page.getRevision(), page.getMore()));
+        } else {
+            next.getGetBuilder().setKey(request.getKey());
+            read(
+                    next,
+                    KvResponse::getGet,
+                    found -> onPage(
+                            found.hasEntry() ? List.of(found.getEntry()) : List.of(), found.getRevision(), false));
+        }
+    }
+
+    private <T> void read(KvRequest.Builder next, Function<KvResponse, T> part, Consumer<T> onResponse) {
         reading = true;
-        var unused = response.whenComplete((value, failure) -> execute(() -> {
-            reading = false;
-            if (failure != null) {
-                throw StatusErrors.ofFailure(CallbackFuture.cause(failure)).exception();
-            }
-            onResponse.accept(value);
-        }));
+        lastRead = kv.readForWatch(next, caller)
+                .whenComplete((value, failure) -> execute(() -> {
+                    reading = false;
+                    if (failure != null) {
+                        throw StatusErrors.ofFailure(CallbackFuture.cause(failure))
+                                .exception();
+                    }
+                    onResponse.accept(part.apply(value));
+                }))
+                .thenRun(() -> {}); // drops the response, which a stalled watch would otherwise keep
     }
 
     private void onPage(List<KeyValue> entries, long at, boolean morePages) {
@@ -112,17 +147,19 @@ final class WatchSession extends AbstractSession<WatchKeysResponse> {
         snapshotKey = morePages ? entries.get(entries.size() - 1).getKey() : null;
         WatchKeysResponse.Builder response = WatchKeysResponse.newBuilder().setSnapshot(true);
         entries.forEach(entry -> response.addEvents(KeyEvent.newBuilder().setEntry(entry)));
-        sink.send((morePages ? response : response.setRevision(at)).build());
+        unsent = (morePages ? response : response.setRevision(at)).build();
     }
 
     private void onPolled(PolledChanges polled) {
         revision = polled.getRevision();
         more = polled.getMore();
         if (polled.getEventsCount() > 0 || !more) {
-            sink.send(WatchKeysResponse.newBuilder()
+            unsent = WatchKeysResponse.newBuilder()
                     .addAllEvents(polled.getEventsList())
                     .setRevision(revision)
-                    .build());
+                    .build();
+        } else {
+            releaseResources();
         }
     }
 
@@ -137,5 +174,13 @@ final class WatchSession extends AbstractSession<WatchKeysResponse> {
     }
 
     @Override
-    void releaseResources() {}
+    void releaseResources() {
+        unsent = null;
+        if (lease != null) {
+            Lease held = lease;
+            lease = null;
+            // The response of a cancelled watch still arrives.
+            var unused = lastRead.whenComplete((response, failure) -> held.release());
+        }
+    }
 }

@@ -17,8 +17,6 @@ import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvResponse;
-import io.flotilla.proto.internal.v1.PollChanges;
-import io.flotilla.proto.internal.v1.PolledChanges;
 import io.flotilla.proto.v1.DeleteRequest;
 import io.flotilla.proto.v1.DeleteResponse;
 import io.flotilla.proto.v1.DescribeStoreRequest;
@@ -63,6 +61,11 @@ import java.util.function.Supplier;
 public final class KvApi {
     /** How long a watch or a lock request waits at the leader before it is sent again. */
     public static final int POLL_MS = 5_000;
+
+    public static final long MEMORY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** A response up to this size never waits for memory. */
+    private static final int SMALL_RESPONSE_BYTES = 8 << 10;
 
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -124,13 +127,15 @@ public final class KvApi {
         }
     }
 
-    /** For a watch that has been {@link #check checked}. Only a small poll waits for a change. */
-    public CompletableFuture<PolledChanges> poll(PollChanges poll, CallContext caller) {
-        KvRequest.Builder request = KvRequest.newBuilder().setPoll(poll);
-        return (poll.getLarge()
-                        ? read(request, KvLimits.PAGE_BYTES + KvLimits.TXN_BYTES_MAX, caller)
-                        : call(request.setWaitMs(POLL_MS), caller))
-                .thenApply(KvResponse::getPoll);
+    /** A read for a watch that has been {@link #check checked}, and has reserved the memory of the response. */
+    public CompletableFuture<KvResponse> readForWatch(KvRequest.Builder request, CallContext caller) {
+        return call(request, caller);
+    }
+
+    /** Whether the response fits the memory budget. If not, ask again after {@link #MEMORY_RETRY_NANOS}. */
+    public boolean maySend(Message response) {
+        int bytes = response.getSerializedSize();
+        return bytes <= SMALL_RESPONSE_BYTES || context.budget().makeRoom(bytes);
     }
 
     public CompletableFuture<PutResponse> put(PutRequest request, CallContext caller) {
@@ -260,13 +265,31 @@ public final class KvApi {
         return retry(caller, () -> false, () -> router.call(request, caller));
     }
 
-    /** Waits for the memory of the largest response, and holds it until the response has arrived. */
+    /** Waits for the memory of the largest response, and holds it until the response is sent. */
     private CompletableFuture<KvResponse> read(KvRequest.Builder request, int responseBytesMax, CallContext caller) {
         var granted = new CompletableFuture<Boolean>();
         MemoryPool.Lease lease = responses.acquire(
                 responseBytesMax, () -> context.loop(calls.get()).execute(() -> granted.complete(true)));
-        return retry(caller, () -> false, () -> granted.thenCompose(ready -> router.call(request, caller)))
-                .whenComplete((response, failure) -> lease.release());
+        var result = new CompletableFuture<KvResponse>();
+        var unused = retry(caller, () -> false, () -> granted.thenCompose(ready -> router.call(request, caller)))
+                .whenComplete((response, failure) -> {
+                    if (failure == null) {
+                        completeWhenItFits(result, response, lease);
+                    } else {
+                        lease.release();
+                        result.completeExceptionally(failure);
+                    }
+                });
+        return result;
+    }
+
+    private void completeWhenItFits(CompletableFuture<KvResponse> result, KvResponse response, MemoryPool.Lease lease) {
+        if (maySend(response)) {
+            result.complete(response);
+            lease.release();
+        } else {
+            context.loop(calls.get()).after(MEMORY_RETRY_NANOS, () -> completeWhenItFits(result, response, lease));
+        }
     }
 
     /** Stops early if this broker has lost the controller, since it would not learn of a new leader. */

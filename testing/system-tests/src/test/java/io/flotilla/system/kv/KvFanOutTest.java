@@ -1,0 +1,77 @@
+package io.flotilla.system.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.Kv;
+import io.flotilla.proto.v1.KvServiceGrpc;
+import io.flotilla.proto.v1.WatchKeysRequest;
+import io.flotilla.proto.v1.WatchKeysResponse;
+import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.StubClient;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Watches through stubs, which do not hide a disconnection by resuming. */
+@Tag("slow")
+@Timeout(180)
+class KvFanOutTest {
+    @RegisterExtension
+    static final InProcessCluster NODE = InProcessCluster.ofNodes(1, Map.of("network.memory.max.bytes", "67108864"));
+
+    @Test
+    void theLargestValueReachesAThousandWatchers() throws Exception {
+        List<StubClient> clients = new ArrayList<>();
+        List<Watcher> watchers = new ArrayList<>();
+        try (var kv = new Kv(NODE.config(Map.of()))) {
+            for (int i = 0; i < 1_000; i++) {
+                if (i % 50 == 0) {
+                    clients.add(new StubClient(NODE.address(1)));
+                }
+                var watcher = new Watcher();
+                watchers.add(watcher);
+                KvServiceGrpc.newStub(clients.get(i / 50).channel())
+                        .watchKeys(WatchKeysRequest.newBuilder().setKey("/a").build(), watcher);
+                watcher.started.get();
+            }
+
+            kv.put("/a", new byte[256 << 10]);
+
+            for (Watcher watcher : watchers) {
+                assertThat(watcher.valueBytes.get()).isEqualTo(256 << 10);
+            }
+        } finally {
+            clients.forEach(StubClient::close);
+        }
+    }
+
+    private static final class Watcher implements StreamObserver<WatchKeysResponse> {
+        final CompletableFuture<Boolean> started = new CompletableFuture<>();
+        final CompletableFuture<Integer> valueBytes = new CompletableFuture<>();
+
+        @Override
+        public void onNext(WatchKeysResponse response) {
+            started.complete(true);
+            response.getEventsList()
+                    .forEach(event ->
+                            valueBytes.complete(event.getEntry().getValue().size()));
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            started.completeExceptionally(failure);
+            valueBytes.completeExceptionally(failure);
+        }
+
+        @Override
+        public void onCompleted() {
+            onError(new AssertionError("the watch ended"));
+        }
+    }
+}
