@@ -37,7 +37,7 @@ export function showKeys(page) {
       ["Fencing token", (lock) => lock.holder.create_revision, "number"],
       ["Waiting", (lock) => count(lock.waiting), "number"],
     ],
-    "No lock is held among these keys.",
+    "No lock is held.",
     10,
   );
   /** @param {string} key */
@@ -54,9 +54,25 @@ export function showKeys(page) {
     entries = listing.entries;
     [first.hidden, next.hidden] = [!startAfter, !listing.more];
     keys.show(entries.filter((entry) => !entry.lock));
-    // A lock whose queue starts before this listing would show a waiter as its holder.
-    locks.show(locksOf(entries).filter((lock) => !startAfter.startsWith(`${lock.name}/`) && prefix.value.length <= lock.name.length + 1));
+    locks.show(await listLocks(prefix.value));
   });
+}
+
+/** All locks with the prefix, at one revision. @param {string} prefix */
+async function listLocks(prefix) {
+  /** @type {Entry[]} */
+  const places = [];
+  const query = { prefix, locks_only: "true", start_after: "", revision: "0", encoding: "base64" };
+  for (let more = true; more; ) {
+    /** @type {{entries: Entry[], revision: number, more: boolean}} */
+    const listing = await get(["kv", "entries"], query);
+    places.push(...listing.entries);
+    query.start_after = places.at(-1)?.key ?? "";
+    query.revision = String(listing.revision);
+    more = listing.more;
+  }
+  // A prefix that reaches into the tokens could show a waiter as the holder.
+  return locksOf(places).filter((lock) => prefix.length <= lock.name.length + 1);
 }
 
 /** A lock's queue is the keys NAME/REVISION, of which the first holds it. @param {Entry[]} entries ordered by key */

@@ -21,6 +21,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the change of one revision without applying it. Methods throw a FlotillaException to reject the request. */
 final class ChangeBuilder {
+    /** Locks may exceed the store's limit by this fraction of it, so that a full store stops no election. */
+    private static final int LOCK_RESERVE_DIVISOR = 16;
+
+    /** A few locks with larger values would use the reserve up. */
+    private static final int RESERVE_VALUE_BYTES_MAX = 1 << 10;
+
     final KvChange.Builder change;
 
     private final KvState state;
@@ -29,6 +35,7 @@ final class ChangeBuilder {
     private final Set<String> written = new TreeSet<>();
     private final Map<Long, Integer> addedByLease = new TreeMap<>();
     private long addedBytes;
+    private boolean mayUseReserve;
 
     ChangeBuilder(KvState state, KvCaller caller, long revision) {
         this.state = state;
@@ -117,6 +124,7 @@ final class ChangeBuilder {
 
     /** Joins a lock's queue. The revision is the token. */
     void enqueue(LockRequest request) {
+        mayUseReserve = request.getValue().size() <= RESERVE_VALUE_BYTES_MAX;
         String key = Keys.lockKey(request.getName(), revision);
         write(
                 claim(key),
@@ -149,11 +157,15 @@ final class ChangeBuilder {
 
     /** Checks that the change does not grow the store or a lease beyond its limit. */
     KvChange build(long bytesMax) {
-        if (addedBytes > 0 && state.keys.heapBytes() + addedBytes > bytesMax) {
+        long reserveBytes = mayUseReserve ? bytesMax / LOCK_RESERVE_DIVISOR : 0;
+        // Other keys can be above a limit that was lowered. They do not count against the reserve.
+        long excessBytes = Math.min(state.keys.heapBytes() - bytesMax, state.keys.lockHeapBytes());
+        if (addedBytes > 0 && excessBytes + addedBytes > reserveBytes) {
             throw KvLimits.error(
                     ErrorCode.STORE_FULL,
                     "the store has " + state.keys.heapBytes() + " bytes, and " + addedBytes
                             + " more would exceed kv.max.bytes=" + bytesMax
+                            + (mayUseReserve ? " and the reserve of " + reserveBytes + " for locks" : "")
                             + "; delete keys, or raise the limit on every broker");
         }
         addedByLease.forEach((lease, added) -> {

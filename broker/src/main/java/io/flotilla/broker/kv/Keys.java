@@ -17,12 +17,16 @@ public final class Keys {
 
     final NavigableMap<String, KeyValue> byName = new TreeMap<>();
 
+    /** The part of {@link #byName} that is in the queues of locks. */
+    final NavigableMap<String, KeyValue> lockEntries = new TreeMap<>();
+
     private final Map<Long, NavigableSet<String>> byLease = new TreeMap<>();
 
     /** By lock name: the tokens by lease, and in order. */
     private final Map<String, LockQueue> locks = new TreeMap<>();
 
     private long bytes;
+    private long lockBytes;
 
     private record LockQueue(NavigableMap<Long, Long> tokenByLease, NavigableSet<Long> tokens) {}
 
@@ -41,6 +45,16 @@ public final class Keys {
         return lockKey.substring(0, lockKey.length() - KvLimits.SEQUENCE_DIGITS - 1);
     }
 
+    /** The name in the request that created the entry: without the suffix of a lock or a sequential put. */
+    static String requestedName(KeyValue entry) {
+        String key = entry.getKey();
+        if (entry.getLock()) {
+            return lockName(key);
+        }
+        int end = key.length() - KvLimits.SEQUENCE_DIGITS;
+        return end > 0 && key.endsWith(sequential("", entry.getCreateRevision())) ? key.substring(0, end) : key;
+    }
+
     static long heapBytes(@Nullable KeyValue entry) {
         return entry == null
                 ? 0
@@ -51,6 +65,10 @@ public final class Keys {
 
     long heapBytes() {
         return bytes;
+    }
+
+    long lockHeapBytes() {
+        return lockBytes;
     }
 
     /** Returns the entry that the event has replaced. */
@@ -73,6 +91,8 @@ public final class Keys {
             byLease.computeIfAbsent(entry.getLease(), lease -> new TreeSet<>()).add(entry.getKey());
         }
         if (entry.getLock()) {
+            lockBytes += heapBytes(entry);
+            lockEntries.put(entry.getKey(), entry);
             LockQueue queue = locks.computeIfAbsent(
                     lockName(entry.getKey()), name -> new LockQueue(new TreeMap<>(), new TreeSet<>()));
             queue.tokenByLease().put(entry.getLease(), entry.getCreateRevision());
@@ -85,6 +105,8 @@ public final class Keys {
         byLease.computeIfPresent(
                 entry.getLease(), (lease, keys) -> keys.remove(entry.getKey()) && keys.isEmpty() ? null : keys);
         if (entry.getLock()) {
+            lockBytes -= heapBytes(entry);
+            lockEntries.remove(entry.getKey());
             locks.computeIfPresent(lockName(entry.getKey()), (name, queue) -> {
                 queue.tokenByLease().remove(entry.getLease());
                 queue.tokens().remove(entry.getCreateRevision());

@@ -1,7 +1,10 @@
 package io.flotilla.broker.kv;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvChange;
@@ -25,6 +28,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The key-value store (docs/design/kv.md). Call {@link #replay} for every record of the log, then {@link #loaded}, then
@@ -34,10 +39,11 @@ import java.util.OptionalLong;
 public final class KvCore {
     private static final byte[] NO_KEY = new byte[0];
     private static final int EPOCH_SHIFT = 32;
-    private static final KvCaller EXPIRY = new KvCaller("", true, key -> true);
+    private static final KvCaller EXPIRY = new KvCaller("", true, key -> true, key -> true);
 
     private final KvSettings settings;
     private final Listener listener;
+    private final BooleanSupplier storesDigests;
     private final KvState state;
     private final KvSnapshots snapshots;
 
@@ -56,9 +62,11 @@ public final class KvCore {
         void onKey(String key, long previousRevision);
     }
 
-    public KvCore(KvSettings settings, Listener listener) {
+    /** @param storesDigests whether the feature level allows the digests of requests in the log */
+    public KvCore(KvSettings settings, Listener listener, BooleanSupplier storesDigests) {
         this.settings = settings;
         this.listener = listener;
+        this.storesDigests = storesDigests;
         this.state = new KvState(settings.historyBytesMax());
         this.snapshots = new KvSnapshots(state, settings.historyBytesMax());
     }
@@ -126,7 +134,11 @@ public final class KvCore {
     /** Empty if the history may have forgotten an earlier attempt. */
     private Optional<TxnResponse> txn(TxnRequest request, KvCaller caller) {
         String id = caller.qualify("txn:" + request.getRequestId());
-        KvChange earlier = state.history.ofRequest(id);
+        long digest = digest(TxnRequest.newBuilder()
+                .addAllConditions(request.getConditionsList())
+                .addAllOperations(request.getOperationsList())
+                .build());
+        KvChange earlier = earlierAttempt(id, request.getRequestId(), digest);
         if (earlier != null) {
             return Optional.of(earlier.getResult());
         } else if (request.getKnownRevision() < state.history.start()) {
@@ -135,9 +147,28 @@ public final class KvCore {
         ChangeBuilder builder = newChange(caller);
         TxnResponse response = builder.txn(request);
         // A failed condition is logged too. Otherwise a delayed attempt could succeed after its retry has failed.
-        builder.change.setRequestId(id).setResult(response);
+        builder.change.setRequestId(id).setRequestDigest(digest).setResult(response);
         append(builder);
         return Optional.of(response);
+    }
+
+    /** @param content the fields that all attempts of a request have in common */
+    private long digest(Message content) {
+        return storesDigests.getAsBoolean()
+                ? Hashing.farmHashFingerprint64()
+                        .hashBytes(content.toByteArray())
+                        .asLong()
+                : 0;
+    }
+
+    /** Throws a FlotillaException if a request with other content has used the id. */
+    private @Nullable KvChange earlierAttempt(String qualifiedId, String requestId, long digest) {
+        KvChange earlier = state.history.ofRequest(qualifiedId);
+        if (earlier != null && digest != 0 && earlier.getRequestDigest() != 0 && earlier.getRequestDigest() != digest) {
+            throw KvLimits.invalid("request_id '" + requestId + "' was used for a different request at revision "
+                    + earlier.getRevision() + "; use a new id for each request");
+        }
+        return earlier;
     }
 
     // ---- leases --------------------------------------------------------------------------------------------------
@@ -163,6 +194,7 @@ public final class KvCore {
 
     private KeepAliveResponse.Builder keepAlive(long id, KvCaller caller, long nowNanos) {
         StoredLease lease = state.leases.require(id, caller);
+        authorizeRenewal(id, caller);
         state.leases.restart(lease, nowNanos);
         KeepAliveResponse.Builder response = KeepAliveResponse.newBuilder().setTtlMs(lease.getTtlMs());
         for (String key : state.keys.ofLease(id)) {
@@ -172,6 +204,29 @@ public final class KvCore {
             }
         }
         return response;
+    }
+
+    /** A renewal keeps keys and locks in place, so it needs the rights that created them. */
+    private void authorizeRenewal(long id, KvCaller caller) {
+        if (state.keys.ofLease(id).isEmpty() && !caller.mayWrite().test("")) {
+            throw renewalDenied(id, "some key");
+        }
+        for (String key : state.keys.ofLease(id)) {
+            KeyValue entry = Objects.requireNonNull(state.keys.byName.get(key));
+            String name = Keys.requestedName(entry);
+            boolean sequential = !entry.getLock() && !name.equals(key); // a later put may have named it in full
+            if (!caller.mayWrite().test(name)
+                    && !(sequential && caller.mayWrite().test(key))) {
+                throw renewalDenied(id, "key '" + name + "'");
+            }
+        }
+    }
+
+    private static FlotillaException renewalDenied(long id, String resource) {
+        return KvLimits.error(
+                ErrorCode.KEY_AUTHORIZATION_FAILED,
+                "renewing lease " + id + " needs WRITE on " + resource
+                        + "; an administrator can allow it with flotilla acls --add");
     }
 
     private void revoke(long id, KvCaller caller) {
@@ -205,7 +260,12 @@ public final class KvCore {
         String name = request.getName();
         state.leases.require(request.getLease(), caller);
         String id = caller.qualify("lock:" + request.getRequestId());
-        KvChange earlier = state.history.ofRequest(id);
+        long digest = digest(LockRequest.newBuilder()
+                .setName(name)
+                .setLease(request.getLease())
+                .setValue(request.getValue())
+                .build());
+        KvChange earlier = earlierAttempt(id, request.getRequestId(), digest);
         long token = state.keys.token(name, request.getLease());
         if (earlier != null && earlier.getRevision() != token) {
             return LockPlace.newBuilder().setEnded(true);
@@ -213,13 +273,13 @@ public final class KvCore {
         if (token == 0 && !acquire.getCheckOnly() && (!acquire.getGiveUp() || state.keys.holder(name) == 0)) {
             ChangeBuilder builder = newChange(caller);
             builder.enqueue(request);
-            builder.change.setRequestId(id);
+            builder.change.setRequestId(id).setRequestDigest(digest);
             append(builder);
             token = state.revision();
         }
         if (token == 0 && acquire.getGiveUp() && !acquire.getCheckOnly()) { // so that a delayed attempt cannot join
             ChangeBuilder builder = newChange(caller);
-            builder.change.setRequestId(id);
+            builder.change.setRequestId(id).setRequestDigest(digest);
             append(builder);
         }
         boolean held = token != 0 && state.keys.holder(name) == token;

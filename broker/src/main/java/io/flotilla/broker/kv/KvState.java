@@ -97,16 +97,17 @@ final class KvState {
         requireRevision(at, oldestListable());
         var range = new KeyRange(request.getPrefix(), true);
         NavigableMap<String, Optional<KeyValue>> changed = history.entriesAt(at, range);
+        NavigableMap<String, KeyValue> current = request.getLocksOnly() ? keys.lockEntries : keys.byName;
         int limit = request.getLimit() == 0 ? KvLimits.PAGE_ENTRIES_MAX : request.getLimit();
         ListResponse.Builder page = ListResponse.newBuilder().setRevision(at);
         int bytes = 0;
         String key = request.getStartAfter().compareTo(range.key()) < 0
-                ? first(keys.byName.ceilingKey(range.key()), changed.ceilingKey(range.key()))
-                : first(keys.byName.higherKey(request.getStartAfter()), changed.higherKey(request.getStartAfter()));
-        for (; key != null && range.contains(key); key = first(keys.byName.higherKey(key), changed.higherKey(key))) {
-            KeyValue entry = changed.getOrDefault(key, Optional.ofNullable(keys.byName.get(key)))
+                ? first(current.ceilingKey(range.key()), changed.ceilingKey(range.key()))
+                : first(current.higherKey(request.getStartAfter()), changed.higherKey(request.getStartAfter()));
+        for (; key != null && range.contains(key); key = first(current.higherKey(key), changed.higherKey(key))) {
+            KeyValue entry = changed.getOrDefault(key, Optional.ofNullable(current.get(key)))
                     .orElse(null);
-            if (entry != null && mayRead.test(key)) {
+            if (entry != null && (entry.getLock() || !request.getLocksOnly()) && mayRead.test(key)) {
                 if (page.getEntriesCount() == limit || bytes >= KvLimits.PAGE_BYTES) {
                     return page.setMore(true).build();
                 }

@@ -63,7 +63,7 @@ class KvCoreTest {
         var increment = KvRequest.newBuilder().setTxn(store.txn(add("/n", 1)));
 
         store.handle(increment);
-        store.handle(increment, new KvCaller("User:bob", false, key -> true));
+        store.handle(increment, new KvCaller("User:bob", false, key -> true, key -> true));
 
         assertThat(store.contents()).containsExactly("/n=2");
     }
@@ -175,11 +175,45 @@ class KvCoreTest {
     void onlyItsOwnerOrASuperUserUsesALease() {
         long lease = store.grant(1_000);
 
-        assertThatThrownBy(() -> store.keepAlive(lease, new KvCaller("User:bob", false, key -> true)))
+        assertThatThrownBy(() -> store.keepAlive(lease, new KvCaller("User:bob", false, key -> true, key -> true)))
                 .hasMessageContaining("another principal");
-        assertThat(store.keepAlive(lease, new KvCaller("User:root", true, key -> true))
+        assertThat(store.keepAlive(lease, new KvCaller("User:root", true, key -> true, key -> true))
                         .getTtlMs())
                 .isEqualTo(1_000);
+    }
+
+    @Test
+    void aRenewalNeedsTheRightsThatCreatedEachKeyAndADeniedOneExtendsNothing() {
+        long lease = store.grant(1_000);
+        var txn = store.txn(put("/key", "", lease), put("/seq-", "", lease));
+        txn.getOperationsBuilder(1).getPutBuilder().setSequential(true);
+        store.commit(txn);
+        store.lock("/l", lease, "r", false);
+        List<String> names = List.of("/key", "/seq-", "/l");
+        store.keepAlive(lease, new KvCaller("User:alice", false, key -> true, names::contains));
+        store.passMs(999);
+
+        for (String denied : names) {
+            var caller = new KvCaller("User:alice", false, key -> true, key -> !key.startsWith(denied));
+            assertThatThrownBy(() -> store.keepAlive(lease, caller)).hasMessageContaining("key '" + denied + "'");
+        }
+
+        store.passMs(1);
+        assertThat(store.contents()).isEmpty();
+    }
+
+    @Test
+    void aListingOfLocksSkipsOtherKeysAtEveryRevision() {
+        store.write("/a", "old");
+        long token = store.lock("/l", store.grant(1_000), "r", false).getToken();
+        var locks = ListRequest.newBuilder().setLocksOnly(true).setLimit(1);
+        ListResponse held = store.list(locks);
+        store.write("/a", "new");
+        store.unlock("/l", token);
+
+        assertThat(describe(held)).containsExactly(Keys.lockKey("/l", token) + "=");
+        assertThat(describe(store.list(locks))).isEmpty();
+        assertThat(store.list(locks.setRevision(token))).isEqualTo(held);
     }
 
     @Test

@@ -28,7 +28,7 @@ import java.util.TreeMap;
 
 /** A store with its log. Each request is committed at once, and the log is trimmed as the coordinator would. */
 final class KvFixture {
-    static final KvCaller ALICE = new KvCaller("User:alice", false, key -> true);
+    static final KvCaller ALICE = new KvCaller("User:alice", false, key -> true, key -> true);
 
     final NavigableMap<Long, CoordinatorRecord> log = new TreeMap<>();
     final List<String> woken = new ArrayList<>();
@@ -48,7 +48,7 @@ final class KvFixture {
 
     /** Replaces the store with one that has replayed the log. */
     void failOver() {
-        core = new KvCore(settings, (key, revision) -> woken.add(key));
+        core = new KvCore(settings, (key, revision) -> woken.add(key), () -> true);
         log.forEach(core::replay);
         assertThat(core.loaded(epoch++, nowNanos)).isTrue();
     }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the key-value store while this broker leads its partition. The broker that forwards a request has validated
- * and authorized it; this one only filters listings and watches. Thread-safe; never blocks.
+ * and authorized it; this one only filters listings and watches, and authorizes renewals. Thread-safe; never blocks.
  */
 public final class KvCoordinatorService implements MetadataListener {
     public static final InternalTopic TOPIC = new InternalTopic(InternalTopics.KV, "key", FeatureRange.KV);
@@ -55,7 +55,13 @@ public final class KvCoordinatorService implements MetadataListener {
         this.waitingMax = settings.waitingMax();
         this.runtime = new CoordinatorRuntime<>(
                 ports,
-                log -> new KvStateMachine(settings, log, ports.clock(), expiredLeases, this::onDeadlineChanged),
+                log -> new KvStateMachine(
+                        settings,
+                        log,
+                        ports.clock(),
+                        expiredLeases,
+                        this::onDeadlineChanged,
+                        () -> ports.locator().featureLevel() >= FeatureRange.QUEUES),
                 change -> false);
     }
 
@@ -100,7 +106,12 @@ public final class KvCoordinatorService implements MetadataListener {
             this.caller = new KvCaller(
                     request.getPrincipal(),
                     authorizer.isUnrestricted(request.getPrincipal()),
-                    key -> authorizer.allows(context, AclOperation.READ, Resource.key(key)));
+                    key -> authorizer.allows(context, AclOperation.READ, Resource.key(key)),
+                    key -> key.isEmpty()
+                            ? authorizer.allowsAny(context, AclOperation.WRITE, Resource.Type.KEY)
+                            : authorizer
+                                    .check(context, AclOperation.WRITE, Resource.key(key))
+                                    .isEmpty());
             this.waitEndNanos = ports.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(request.getWaitMs());
         }
 

@@ -13,6 +13,7 @@ import io.flotilla.model.time.Clock;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,8 +37,13 @@ final class KvStateMachine implements CoordinatorStateMachine {
     private boolean unloaded;
 
     KvStateMachine(
-            KvSettings settings, ShardLog log, Clock clock, LongAdder expiredLeases, Runnable onDeadlineChanged) {
-        this.core = new KvCore(settings, waiting::onKey);
+            KvSettings settings,
+            ShardLog log,
+            Clock clock,
+            LongAdder expiredLeases,
+            Runnable onDeadlineChanged,
+            BooleanSupplier storesDigests) {
+        this.core = new KvCore(settings, waiting::onKey, storesDigests);
         this.log = log;
         this.clock = clock;
         this.expiredLeases = expiredLeases;

@@ -19,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** Gets, lists, puts and deletes keys. The key is a query parameter, because it usually has slashes. */
 final class KvRoutes {
-    static final List<String> LIST_PARAMETERS = List.of("prefix", "start_after", "revision", "limit", "encoding");
+    static final List<String> LIST_PARAMETERS =
+            List.of("prefix", "start_after", "revision", "limit", "locks_only", "encoding");
 
     private KvRoutes() {}
 
@@ -40,10 +41,15 @@ final class KvRoutes {
 
     static void list(ApiCall call) {
         boolean base64 = call.base64();
+        String locksOnly = call.parameters().getOrDefault("locks_only", "false");
+        if (!List.of("true", "false").contains(locksOnly)) {
+            throw HttpException.invalid(400, "query parameter locks_only is '" + locksOnly + "'; use true or false");
+        }
         var request = ListRequest.newBuilder()
                 .setPrefix(call.parameters().getOrDefault("prefix", ""))
                 .setStartAfter(call.parameters().getOrDefault("start_after", ""))
                 .setRevision(call.number("revision", 0, Long.MAX_VALUE).orElse(0))
+                .setLocksOnly(locksOnly.equals("true"))
                 .setLimit((int) call.number("limit", 1, 1_000).orElse(0));
         call.then(
                 call.backend().kv().list(request.build(), call.caller()),

@@ -117,6 +117,9 @@ class KvToolsTest {
                         .at("/entries/1/value_base64")
                         .asText())
                 .isEqualTo("/w==");
+        assertThat(http(200, "GET", "entries?prefix=/h/&locks_only=true", "").get("entries"))
+                .isEmpty();
+        assertThat(http(400, "GET", "entries?locks_only=1", "").toString()).contains("true or false");
         assertThat(http(412, "DELETE", "entry?key=/h/z&if_revision=" + revision, "")
                         .toString())
                 .contains("mod_revision");
