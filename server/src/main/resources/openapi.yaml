@@ -493,6 +493,7 @@ paths:
         - {name: prefix, in: query, schema: {type: string, default: ""}}
         - {name: start_after, in: query, description: The last key of the previous page., schema: {type: string}}
         - {name: revision, in: query, description: The revision of the first page., schema: {type: integer, format: int64}}
+        - {name: locks_only, in: query, description: Lists only the holders and waiters of locks., schema: {type: boolean, default: false}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
         - {$ref: "#/components/parameters/valueEncoding"}
       responses:

@@ -131,3 +131,12 @@ test("a lock shows its holder, token and waiters, and keys are filtered by prefi
   await see("No lock is held");
   await row("/config/billing").waitFor();
 });
+
+test("a lock is shown behind more keys than one listing holds", async () => {
+  for (let i = 0; i < 50; i++) {
+    await Promise.all(Array.from({ length: 20 }, (_, j) => cluster.api(`kv/entry?key=/a/${i}-${j}`, { value: "v" }, "PUT")));
+  }
+  await page.getByPlaceholder("Filter by prefix").fill("");
+  await see("Load the following keys");
+  await row(/host-b\d+0$/).waitFor();
+});
