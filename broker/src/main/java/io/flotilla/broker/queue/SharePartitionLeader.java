@@ -17,6 +17,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.proto.internal.v1.PurgedRecords;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,6 +54,9 @@ final class SharePartitionLeader {
     /** How long records are set aside for a woken request, whose gateway has to come back for them. */
     private static final long WOKEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** A purge creates a share partition where Receive would. */
+    private static final AcquireParams PURGE_PARAMS = new AcquireParams(null, 0, 0, 0, false);
+
     private final ShareContext context;
     private final Runnable onUnloaded;
     private final Consumer<CommittedLogPublisher> watcher;
@@ -73,6 +77,10 @@ final class SharePartitionLeader {
     private @Nullable Running running;
     private boolean loading;
     private boolean scanning;
+    private boolean purgeRequested;
+
+    /** As of the current {@link #run}. */
+    private long readableEnd;
 
     /**
      * The deadlines of the woken requests that have not come back, oldest first. As many records are withheld from all
@@ -159,6 +167,21 @@ final class SharePartitionLeader {
         context.wake();
     }
 
+    void purge(long endOffset, CompletableFuture<PurgedRecords> result) {
+        purgeRequested = true;
+        update(
+                (state, now) -> {
+                    long end = Math.min(endOffset, readableEnd);
+                    long count = state.purge(end, context.leaderEpoch);
+                    LOG.info("Purging {} records below offset {} from {}", count, end, context);
+                    return PurgedRecords.newBuilder()
+                            .setCount(count)
+                            .setEndOffset(end)
+                            .build();
+                },
+                result);
+    }
+
     // ---- the event loop ------------------------------------------------------------------------------------------
 
     private void advance() {
@@ -196,15 +219,19 @@ final class SharePartitionLeader {
                 .isPresent();
     }
 
-    /** Only a request for records creates a share partition. */
+    /** Only a request for records or a purge creates a share partition. */
     private void load(ShareLogReader reader) {
         if (loading) {
             return;
         }
         loading = true;
-        AcquireParams first = waiting.isEmpty() ? null : waiting.iterator().next().params;
+        AcquireParams first = waiting.isEmpty()
+                ? (purgeRequested ? PURGE_PARAMS : null)
+                : waiting.iterator().next().params;
         context.then(ShareStateLoader.load(context, reader, config, first), this::onLoaded, error -> {
-            if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
+            if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && purgeRequested) {
+                loading = false;
+            } else if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
                 failUpdates(error);
                 loading = false;
             } else {
@@ -234,6 +261,8 @@ final class SharePartitionLeader {
         SharePartition state = loaded.state();
         state.configure(config);
         state.tick(uncommitted.isEmpty() ? now : uncommitted.element());
+        state.advanceLogStart(reader.log().view().logStart()); // a purge must not count deleted records
+        readableEnd = reader.readableEnd();
         for (Update update : takeUpdates()) {
             loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure());
         }

@@ -7,19 +7,24 @@ import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.share.AcquireParams;
 import io.flotilla.broker.share.ShareErrors;
+import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.broker.share.SharePartition;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.PurgeRecords;
+import io.flotilla.proto.internal.v1.PurgedRecords;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -90,6 +95,26 @@ public final class SharePartitionManager {
      */
     public <R> CompletableFuture<R> update(
             String group, PartitionId id, BiFunction<SharePartition, EventTime, R> operation) {
+        return submit(group, id, (leader, result) -> leader.update(operation, result));
+    }
+
+    /** Completes once the purge is durable. Fails with a FlotillaException. */
+    public CompletableFuture<PurgedRecords> purge(String group, PurgeRecords request) {
+        int level = ports.image().get().featureLevel();
+        if (level > 0 && level < FeatureRange.QUEUES) {
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            "a purge needs feature level " + FeatureRange.QUEUES + ", the cluster is at " + level
+                                    + "; upgrade all nodes, then raise the level")
+                    .exception());
+        }
+        long end = request.hasEndOffset() ? request.getEndOffset() : Long.MAX_VALUE;
+        return submit(
+                group, ShareGroups.partitionId(request.getPartition()), (leader, result) -> leader.purge(end, result));
+    }
+
+    private <R> CompletableFuture<R> submit(
+            String group, PartitionId id, BiConsumer<SharePartitionLeader, CompletableFuture<R>> action) {
         Shard shard = shardOf(group);
         var result = new CompletableFuture<R>();
         shard.loop()
@@ -97,7 +122,7 @@ public final class SharePartitionManager {
                         shard,
                         group,
                         id,
-                        leader -> leader.update(operation, result),
+                        leader -> action.accept(leader, result),
                         error -> result.completeExceptionally(error.exception())));
         return result;
     }

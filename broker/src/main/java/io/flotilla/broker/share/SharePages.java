@@ -2,14 +2,21 @@ package io.flotilla.broker.share;
 
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareRun;
+import java.util.stream.LongStream;
 
 /** Converts between unfinished records and their stored pages. */
-final class SharePages {
+public final class SharePages {
 
     /** The offsets per page. Part of the stored format. */
     static final int OFFSETS = 1_024;
 
     private SharePages() {}
+
+    /** In ascending order. After a truncation, a page can list offsets beyond the next one until it is rewritten. */
+    public static LongStream unfinishedOffsets(SharePage page) {
+        return page.getRunsList().stream()
+                .flatMapToLong(run -> LongStream.range(run.getFirstOffset(), run.getFirstOffset() + run.getCount()));
+    }
 
     static SharePage encode(long number, UnfinishedRecords records) {
         SharePage.Builder page = SharePage.newBuilder().setNumber(number);

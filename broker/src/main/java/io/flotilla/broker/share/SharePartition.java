@@ -6,6 +6,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 import io.flotilla.proto.internal.v1.LoadedShareState;
+import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareProgress;
 import io.flotilla.proto.internal.v1.ShareRun;
@@ -44,6 +45,7 @@ public final class SharePartition {
     private static final int WRITE_PAGES_MAX = 500;
 
     private final UnfinishedRecords records = new UnfinishedRecords();
+    private final ShareHead loadedHead;
     private final long stateEpoch;
     private final long baseEpoch;
     private final ShareProgress.Builder progress;
@@ -71,6 +73,7 @@ public final class SharePartition {
      */
     public SharePartition(LoadedShareState stored, ShareGroupConfig config, EventTime now) {
         this.config = config;
+        this.loadedHead = stored.getHead();
         this.stateEpoch = stored.getHead().getStateEpoch();
         this.baseEpoch = stored.getHead().getBaseEpoch();
         this.progress = stored.getHead().getProgress().toBuilder();
@@ -91,6 +94,10 @@ public final class SharePartition {
         records.changedPages.clear();
         released.forEach(record -> revoke(record, 0, now));
         truncateTo(nextOffset()); // a truncation's later writes may be missing
+    }
+
+    public ShareHead loadedHead() {
+        return loadedHead;
     }
 
     public void configure(ShareGroupConfig next) {
@@ -185,6 +192,24 @@ public final class SharePartition {
         lost.forEach(records::remove);
         progress.setLost(progress.getLost() + lost.size() + Math.max(0, logStart - nextOffset()));
         progress.setNextOffset(Math.max(logStart, nextOffset()));
+    }
+
+    /**
+     * Finishes all records below an offset, including locked ones. Returns their number, in which every offset that was
+     * not scanned counts.
+     *
+     * @param leaderEpoch the current one
+     */
+    public long purge(long end, int leaderEpoch) {
+        List<ShareRecord> purged = List.copyOf(records.byOffset.headMap(end).values());
+        purged.forEach(records::remove);
+        long count = purged.size();
+        if (end > nextOffset()) {
+            count += end - nextOffset();
+            progress.setNextOffset(end).setScannedEpoch(leaderEpoch);
+        }
+        progress.setPurged(progress.getPurged() + count);
+        return count;
     }
 
     /** Every record below this offset is finished. */

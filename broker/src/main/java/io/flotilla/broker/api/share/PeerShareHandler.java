@@ -50,7 +50,7 @@ public record PeerShareHandler(
             case ACKNOWLEDGE ->
                 acknowledge(group, request.getAcknowledge())
                         .thenApply(results -> response.setAcknowledged(results).build());
-            case LIST, DESCRIBE, RESET, DELETE_TOPICS, DELETE, REDRIVEN, UNLOAD, READ_DEAD_LETTERS, REOPEN ->
+            case LIST, DESCRIBE, RESET, DELETE_TOPICS, DELETE, REDRIVEN, UNLOAD, READ_DEAD_LETTERS, REOPEN, PURGE ->
                 new ShareAdminHandler(coordinator, partitions, group).handle(request);
             case KIND_NOT_SET ->
                 CompletableFuture.failedFuture(

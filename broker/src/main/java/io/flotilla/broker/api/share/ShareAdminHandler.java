@@ -54,6 +54,7 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
                         .thenApply(response::setDeadLetters);
             case REOPEN ->
                 Redrives.reopen(partitions, group, request.getReopen()).thenApply(response::setReopened);
+            case PURGE -> partitions.purge(group, request.getPurge()).thenApply(response::setPurged);
             default -> throw new IllegalArgumentException("not an admin request: " + request.getKindCase());
         };
         return done.thenApply(result -> response.build());
@@ -107,6 +108,7 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
                             .setRedelivered(partition.progress().getRedelivered())
                             .setDeadLettered(partition.progress().getDeadLettered())
                             .setDropped(partition.progress().getDropped())
+                            .setPurged(partition.progress().getPurged())
                             .setLost(partition.progress().getLost()));
         }
         return new ShareDecision<>(List.of(), stored.build(), null);
