@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.cli.Main;
+import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.RedriveResult;
@@ -175,6 +176,57 @@ class ShareGroupToolsTest {
     }
 
     @Test
+void redriveDoesNotRunTheRecordsOfARecreatedTopic() {
+try (var queue = withDeadLetters("again")) {
+queue.publish("failed");
+queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
+queue.awaitDeadLetters(1);
+CLUSTER.admin().deleteTopics(List.of("again"));
+assertThat(run("--redrive --group again --execute").code()).isOne();
+
+CLUSTER.createTopic(new NewTopic("again", 1, 1));
+queue.configure("share.delivery.count.limit", "4"); // every broker then knows the new topic
+queue.publish("done");
+queue.finish(1, ACKNOWLEDGE_TYPE_ACCEPT);
+assertThat(run("--redrive --group again --execute").code()).isOne();
+
+succeed("--redrive --group again --republish --execute");
+assertThat(describe(queue.receive("again", 20_000))).containsExactly("failed#1");
+}
+}
+
+@Test
+void redriveSkipsWhatAResetHasDeliveredAgain() {
+try (var queue = withDeadLetters("rewound")) {
+queue.publish("failed", "done later");
+queue.finish(2, ACKNOWLEDGE_TYPE_REJECT);
+queue.awaitDeadLetters(2);
+succeed("--reset-offsets --group rewound --topic rewound --to-offset 1 --execute");
+queue.finish(1, ACKNOWLEDGE_TYPE_ACCEPT);
+
+succeed("--redrive --group rewound --execute");
+
+assertThat(describe(queue.receive("rewound"))).containsExactly("failed#1");
+}
+}
+
+@Test
+void republishStopsAtADeadLetterWithoutACopy() {
+try (var queue = withDeadLetters("bare")) {
+queue.configure("errors.deadletterqueue.copy.record.enable", "false");
+queue.publish("a");
+queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
+queue.awaitDeadLetters(1);
+CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("bare", 0), 1L));
+
+Command stopped = run("--redrive --group bare --republish --execute");
+
+assertThat(stopped.output()).contains("stopped at offset 0 of bare-dead-0", "no copy");
+assertThat(stopped.code()).isOne();
+}
+}
+
+@Test
     void lagCountsUnfinishedAndUnscannedRecords() {
         try (var queue = new StubQueue(CLUSTER, "depth")) {
             queue.configure("share.retry.backoff.ms", "600000");
