@@ -58,7 +58,7 @@ export function redrive(group, configuredTopic) {
         plan && h("p", { role: "status" }, plan.records ? `${plural(plan.records, "record")} will be delivered again.` : "There is nothing to deliver again."),
         !!plan?.gone && div("notice warn", skipGone.checked
           ? `${plural(plan.gone, "deleted record")} will be skipped.`
-          : "The redrive stops at a record that retention has deleted. Skip such records, or publish their copies with flotilla share-groups --redrive --republish."),
+          : "The redrive stops at a record that retention has deleted, or that is otherwise gone. Skip such records, or publish their copies with flotilla share-groups --redrive --republish."),
         !!plan?.left && div("muted", `Dead letters that remain for another redrive: ${count(plan.left)}`),
       );
     },

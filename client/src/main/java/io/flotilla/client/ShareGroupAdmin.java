@@ -69,7 +69,8 @@ public final class ShareGroupAdmin {
                                 member.getHost(),
                                 List.copyOf(member.getTopicsList())))
                         .toList(),
-                partitions);
+                partitions,
+                List.copyOf(response.getWarningsList()));
     }
 
     private static ShareGroupDescription.Partition partition(SharePartitionDescription message) {

@@ -8,12 +8,23 @@ import java.util.SortedMap;
  * A share group's members and stored state.
  *
  * @param partitions those that the group has read or was reset on
+ * @param warnings what an operator has to fix, such as a missing dead-letter topic
  */
 public record ShareGroupDescription(
         String group,
         ConsumerGroupDescription.Coordinator coordinator,
         List<Member> members,
-        SortedMap<TopicPartition, Partition> partitions) {
+        SortedMap<TopicPartition, Partition> partitions,
+        List<String> warnings) {
+
+    /** A description without warnings. */
+    public ShareGroupDescription(
+            String group,
+            ConsumerGroupDescription.Coordinator coordinator,
+            List<Member> members,
+            SortedMap<TopicPartition, Partition> partitions) {
+        this(group, coordinator, members, partitions, List.of());
+    }
 
     /** A Kafka share consumer. Other consumers do not join the group. */
     public record Member(String memberId, String clientId, String host, List<String> topics) {}

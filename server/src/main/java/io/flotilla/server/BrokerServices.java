@@ -92,14 +92,6 @@ final class BrokerServices {
         this.ids = base.producerIds::next;
         this.revisions = new RevisionWaiter(applied, base.ports.metadataLoop(), base.clock);
         var lookups = new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(controller, base.clock));
-        this.admin = new AdminApi(
-                controller,
-                revisions,
-                base.peers,
-                base.image,
-                configs(base.config),
-                base.clock,
-                base.security.authorizer());
         this.metadata = new MetadataApi(applied, revisions, watch, controller, base.security.authorizer());
         InternalTopicCreator offsetsTopic = coordinator.topicCreator(controller, revisions);
         this.groups = coordinator.api(offsetsTopic);
@@ -123,6 +115,7 @@ final class BrokerServices {
         this.transact = new TransactApi(gateway, transactions);
         this.consume = new ConsumeApi(gateway);
         this.shares = new ShareEngine(base, coordinator, offsetsTopic, publish);
+        this.admin = adminApi(base, controller);
         this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
 
         this.kvTopic = kvEngine.topicCreator(controller, revisions);
@@ -138,6 +131,18 @@ final class BrokerServices {
                 new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock()).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
+    }
+
+    private AdminApi adminApi(BrokerContext base, GrpcControllerForwarder controller) {
+        return new AdminApi(
+                controller,
+                revisions,
+                base.peers,
+                base.image,
+                configs(base.config),
+                base.clock,
+                base.security.authorizer(),
+                shares.admin::topicsOf);
     }
 
     /** @param own the services that calls to this broker reach, in process */

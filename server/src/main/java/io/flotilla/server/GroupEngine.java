@@ -103,7 +103,12 @@ final class GroupEngine {
     }
 
     ShareLagCollector shareLags() {
-        return new ShareLagCollector(shards, new PartitionLagClient(base.peers, base.image), base.image, base.clock);
+        return new ShareLagCollector(
+                shards,
+                new PartitionLagClient(base.peers, base.image),
+                base.image,
+                base.clock,
+                base.security.authorizer());
     }
 
     InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {

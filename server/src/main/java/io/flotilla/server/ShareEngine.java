@@ -61,7 +61,7 @@ final class ShareEngine {
                         base.registry::find,
                         base.ports.readers(),
                         router::toCoordinator,
-                        new DeadLetterPublisher(publish, base.image),
+                        new DeadLetterPublisher(publish, base.image, base.security.authorizer()),
                         quota),
                 base.ports.gatewayLoops());
         this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image);

@@ -1,16 +1,19 @@
 package io.flotilla.broker.queue;
 
+import com.google.common.collect.Maps;
 import io.flotilla.broker.share.DeadLetter;
 import io.flotilla.broker.share.SharePartition;
-import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.v1.ConsumedRecord;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -25,8 +28,11 @@ final class DeadLetterWriter {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterWriter.class);
     private static final int RECORDS_MAX = 500;
 
-    /** A larger record is dead-lettered without its key, value and headers. */
+    /** A larger record is not copied. */
     private static final int RECORD_BYTES_MAX = 8 << 20;
+
+    /** With this many stuck records, later dead letters wait too. */
+    private static final int STUCK_MAX = 1_000;
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int FAILURES_PER_WARNING = 60;
@@ -34,6 +40,11 @@ final class DeadLetterWriter {
     private final ShareContext context;
     private final SharePartition state;
     private final ShareStateWriter writer;
+
+    /** The offsets that the dead-letter topic cannot take as of {@link #stuckRevision} of the metadata. */
+    private final Set<Long> stuck = new TreeSet<>();
+
+    private long stuckRevision;
     private boolean busy;
     private long failures;
 
@@ -47,61 +58,111 @@ final class DeadLetterWriter {
         if (busy || !state.hasDeadLetters()) {
             return;
         }
-        List<DeadLetter> letters = state.deadLetters(RECORDS_MAX);
+        List<DeadLetter> letters = nextLetters();
         if (config.deadLetterTopic().isEmpty()) {
             letters.forEach(letter -> state.finishDeadLetter(letter.offset(), false));
             context.wake();
             return;
         }
         busy = true;
+        if (letters.isEmpty()) {
+            retryLater();
+            return;
+        }
+        Map<Long, DeadLetterSink.Failure> failed = new ConcurrentSkipListMap<>();
         writer.afterCommit(
-                () -> context.then(write(reader, config, letters), this::onWritten, this::onFailure), error -> {});
+                () -> context.then(
+                        write(reader, config, letters, failed),
+                        read -> onWritten(read, failed),
+                        error -> onFailure(error.toString())),
+                error -> {});
     }
 
+    private List<DeadLetter> nextLetters() {
+        long revision = context.ports.image().get().revision();
+        stuck.removeIf(offset -> revision != stuckRevision || !state.isDeadLettering(offset));
+        stuckRevision = revision;
+        return state.deadLetters(stuck.size() + RECORDS_MAX).stream()
+                .filter(letter -> !stuck.contains(letter.offset()))
+                .limit(Math.min(RECORDS_MAX, STUCK_MAX - stuck.size()))
+                .toList();
+    }
+
+    private record Copies(ShareLogReader.Read read, List<DeadLetterSink.Entry> entries) {}
+
     private CompletableFuture<ShareLogReader.Read> write(
-            ShareLogReader reader, ShareGroupConfig config, List<DeadLetter> letters) {
-        Map<Long, DeadLetter> byOffset = new TreeMap<>();
-        letters.forEach(letter -> byOffset.put(letter.offset(), letter));
+            ShareLogReader reader,
+            ShareGroupConfig config,
+            List<DeadLetter> letters,
+            Map<Long, DeadLetterSink.Failure> failed) {
+        long groupEpoch = state.loadedHead().getBaseEpoch();
         return ShareLogReader.async(
-                        reader.executor(context.ports.readers(), Collections.min(byOffset.keySet())),
-                        () -> reader.read(
-                                List.copyOf(byOffset.keySet()),
-                                context.topic,
-                                letters.get(0).sizeBytes(),
-                                config.copyRecord() ? RECORD_BYTES_MAX : 0))
-                .thenCompose(read -> {
-                    List<DeadLetterSink.Entry> entries = Stream.concat(
-                                    read.records().stream(),
-                                    read.tooLarge().stream()
-                                            .map(offset ->
-                                                    ConsumedRecord.newBuilder().setOffset(offset)))
-                            .map(record -> new DeadLetterSink.Entry(
-                                    Objects.requireNonNull(byOffset.get(record.getOffset())),
-                                    record.setTopic(context.topic)
-                                            .setPartition(context.id.partition())
-                                            .build()))
-                            .toList();
-                    return entries.isEmpty()
+                        reader.executor(context.ports.readers(), letters.get(0).offset()),
+                        () -> copy(reader, letters, groupEpoch, failed))
+                .thenCompose(copies -> {
+                    ShareLogReader.Read read = copies.read();
+                    return copies.entries().isEmpty()
                             ? CompletableFuture.completedFuture(read)
                             : context.ports
                                     .deadLetters()
-                                    .write(context.group, config.deadLetterTopic(), entries)
+                                    .write(context.group, config.deadLetterTopic(), copies.entries())
                                     .thenApply(written -> read);
                 });
     }
 
-    private void onWritten(ShareLogReader.Read read) {
-        read.records().forEach(record -> state.finishDeadLetter(record.getOffset(), true));
-        read.tooLarge().forEach(offset -> state.finishDeadLetter(offset, true));
-        read.missing().forEach(offset -> state.finishDeadLetter(offset, false));
-        busy = false;
-        failures = 0;
+    /** Runs on a reader thread. */
+    private Copies copy(
+            ShareLogReader reader,
+            List<DeadLetter> letters,
+            long groupEpoch,
+            Map<Long, DeadLetterSink.Failure> failed) {
+        Map<Long, DeadLetter> byOffset = new TreeMap<>();
+        letters.forEach(letter -> byOffset.put(letter.offset(), letter));
+        ShareLogReader.Read read = reader.read(
+                List.copyOf(byOffset.keySet()), context.topic, letters.get(0).sizeBytes(), RECORD_BYTES_MAX);
+        Map<Long, ConsumedRecord.Builder> records = new TreeMap<>();
+        read.records().forEach(record -> records.put(record.getOffset(), record));
+        read.tooLarge()
+                .forEach(offset ->
+                        records.put(offset, ConsumedRecord.newBuilder().setOffset(offset)));
+        Map<Long, SourceBatch> batches = SourceBatch.at(reader, context.id.topic(), records.keySet());
+        List<DeadLetterSink.Entry> entries = new ArrayList<>();
+        records.forEach((offset, record) -> entries.add(new DeadLetterSink.Entry(
+                Objects.requireNonNull(byOffset.get(offset)),
+                record.setTopic(context.topic)
+                        .setPartition(context.id.partition())
+                        .build(),
+                !read.tooLarge().contains(offset),
+                Objects.requireNonNull(batches.get(offset)).id(),
+                groupEpoch,
+                failure -> failed.put(offset, failure))));
+        return new Copies(read, entries);
     }
 
-    private void onFailure(FlotillaError error) {
-        if (failures++ % FAILURES_PER_WARNING == 0) {
-            LOG.warn("Failed to write the dead letters of {}, and will retry: {}", context, error);
+    private void onWritten(ShareLogReader.Read read, Map<Long, DeadLetterSink.Failure> failed) {
+        Stream.concat(read.records().stream().map(ConsumedRecord.Builder::getOffset), read.tooLarge().stream())
+                .filter(offset -> !failed.containsKey(offset))
+                .forEach(offset -> state.finishDeadLetter(offset, true));
+        read.missing().forEach(offset -> state.finishDeadLetter(offset, false));
+        if (failed.isEmpty()) {
+            busy = false;
+            failures = 0;
+            return;
         }
+        stuck.addAll(
+                Maps.filterValues(failed, DeadLetterSink.Failure::permanent).keySet());
+        var first = failed.entrySet().iterator().next();
+        onFailure("offset " + first.getKey() + ": " + first.getValue().reason());
+    }
+
+    private void onFailure(String reason) {
+        if (failures++ % FAILURES_PER_WARNING == 0) {
+            LOG.warn("Failed to write the dead letters of {}, and will retry: {}", context, reason);
+        }
+        retryLater();
+    }
+
+    private void retryLater() {
         context.loop.after(RETRY_NANOS, () -> {
             busy = false;
             context.wake();

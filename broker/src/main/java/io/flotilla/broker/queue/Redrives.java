@@ -1,5 +1,6 @@
 package io.flotilla.broker.queue;
 
+import com.google.common.hash.Hashing;
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import io.flotilla.broker.group.EventTime;
@@ -10,17 +11,22 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
 import io.flotilla.proto.internal.v1.DeadLetterSources;
 import io.flotilla.proto.internal.v1.ReadDeadLetters;
 import io.flotilla.proto.internal.v1.ReopenRecords;
 import io.flotilla.proto.internal.v1.ReopenedRecords;
+import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.RedriveResponse;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +39,9 @@ public final class Redrives {
 
     private Redrives() {}
 
-    private record Found(List<ScannedRecord> records, long logStart, long readableEnd) {}
+    /** @param present those of the request's sources that the log still has */
+    private record Found(
+            List<ScannedRecord> records, Set<DeadLetterSource> present, long logStart, long readableEnd, long logEnd) {}
 
     /** Reads which records the group's dead letters name. Counts all other records as skipped. */
     public static CompletableFuture<DeadLetterSources> readSources(
@@ -74,25 +82,38 @@ public final class Redrives {
                 || TopicName.validate(topic).isPresent()) {
             return Optional.empty();
         }
-        return Optional.of(DeadLetterSource.newBuilder()
-                .setLetterOffset(letter.getOffset())
+        DeadLetterSource.Builder source = DeadLetterSource.newBuilder();
+        if (headers.containsKey(DeadLetterHeaders.SOURCE_ID)) {
+            source.setSourceId(headers.get(DeadLetterHeaders.SOURCE_ID));
+        } else {
+            source.setFailedMs(letter.getTimestampMs());
+            if (!letter.getValue().isEmpty()) {
+                source.setValueHash(valueHash(letter));
+            }
+        }
+        Optional.ofNullable(Longs.tryParse(headers.getOrDefault(DeadLetterHeaders.GROUP_EPOCH, "")))
+                .ifPresent(source::setBaseEpoch);
+        return Optional.of(source.setLetterOffset(letter.getOffset())
                 .setTopic(topic)
                 .setPartition(partition)
                 .setOffset(offset)
                 .build());
     }
 
-    /** Reopens those of the offsets that are finished, and at which the log has a committed record. */
+    private static long valueHash(ConsumedRecord.Builder record) {
+        return Hashing.sha256()
+                .hashBytes(record.getValue().asReadOnlyByteBuffer())
+                .asLong();
+    }
+
+    /**
+     * Reopens the finished records that the dead letters were made of, and reports those that the log no longer has.
+     */
     public static CompletableFuture<ReopenedRecords> reopen(
             SharePartitionManager partitions, String group, ReopenRecords request) {
         PartitionId id = ShareGroups.partitionId(request.getPartition());
-        var offsets = new TreeSet<>(request.getOffsetsList());
         return partitions
-                .read(group, id, (reader, config) -> {
-                    long end = reader.readableEnd();
-                    List<ScannedRecord> records = reader.scanAt(offsets.headSet(end, false), config);
-                    return new Found(records, reader.log().view().logStart(), end);
-                })
+                .read(group, id, (reader, config) -> find(reader, id, config, request))
                 .thenCompose(found -> partitions.update(group, id, (state, now) -> reopen(state, request, found, now)))
                 .thenApply(result -> result.orElseThrow(() -> FlotillaError.notApplied(
                                 ErrorCode.OFFSET_NOT_AVAILABLE,
@@ -100,22 +121,95 @@ public final class Redrives {
                         .exception()));
     }
 
+    /** A broker of version 0.3.0 sends only the offsets. */
+    private static List<DeadLetterSource> sources(ReopenRecords request) {
+        return request.getSourcesCount() > 0
+                ? request.getSourcesList()
+                : request.getOffsetsList().stream()
+                        .map(offset ->
+                                DeadLetterSource.newBuilder().setOffset(offset).build())
+                        .toList();
+    }
+
+    private static Found find(ShareLogReader reader, PartitionId id, ShareGroupConfig config, ReopenRecords request) {
+        long end = reader.readableEnd();
+        List<ScannedRecord> records =
+                reader.scanAt(new TreeSet<>(request.getOffsetsList()).headSet(end, false), config);
+        Map<Long, SourceBatch> batches = SourceBatch.at(
+                reader, id.topic(), records.stream().map(ScannedRecord::offset).toList());
+        Map<Long, Long> hashes = valueHashes(
+                reader,
+                sources(request).stream()
+                        .filter(DeadLetterSource::hasValueHash)
+                        .map(DeadLetterSource::getOffset)
+                        .filter(batches::containsKey)
+                        .distinct()
+                        .sorted()
+                        .toList());
+        Set<DeadLetterSource> present = new LinkedHashSet<>();
+        for (DeadLetterSource source : sources(request)) {
+            SourceBatch batch = batches.get(source.getOffset());
+            if (batch != null
+                    && (!source.hasSourceId() || source.getSourceId().equals(batch.id()))
+                    && (!source.hasFailedMs() || batch.appendMs() <= source.getFailedMs())
+                    && (!source.hasValueHash()
+                            || Objects.equals(hashes.get(source.getOffset()), source.getValueHash()))) {
+                present.add(source);
+            }
+        }
+        return new Found(
+                records,
+                present,
+                reader.log().view().logStart(),
+                end,
+                reader.log().view().logEnd());
+    }
+
+    private static Map<Long, Long> valueHashes(ShareLogReader reader, List<Long> offsets) {
+        Map<Long, Long> hashes = new TreeMap<>();
+        int done = 0;
+        while (done < offsets.size()) {
+            ShareLogReader.Read read =
+                    reader.read(offsets.subList(done, offsets.size()), "", LETTER_BYTES, Integer.MAX_VALUE);
+            read.records().forEach(record -> hashes.put(record.getOffset(), valueHash(record)));
+            done += read.offsets();
+        }
+        return hashes;
+    }
+
+    /** Whether a later reset has delivered the record again. If it failed then, it has a newer dead letter. */
+    private static boolean isSuperseded(DeadLetterSource source, ShareHead head) {
+        return source.hasBaseEpoch()
+                && source.getBaseEpoch() != head.getBaseEpoch()
+                && head.hasBaseOffset()
+                && source.getOffset() >= head.getBaseOffset();
+    }
+
     /** Empty, without any change, if the request must be retried. */
     private static Optional<ReopenedRecords> reopen(
             SharePartition state, ReopenRecords request, Found found, EventTime now) {
         for (long offset : request.getOffsetsList()) {
             // Skipping either kind of record would move the group's position past its only dead letter.
-            if (state.isDeadLettering(offset) || (offset >= found.readableEnd() && state.isFinished(offset))) {
+            if (state.isDeadLettering(offset) || (offset >= found.readableEnd() && offset < found.logEnd())) {
                 return Optional.empty();
+            }
+        }
+        ReopenedRecords.Builder result = ReopenedRecords.newBuilder();
+        Set<Long> failed = new TreeSet<>();
+        for (DeadLetterSource source : sources(request)) {
+            if (!found.present().contains(source)) {
+                result.addGoneLetters(source.getLetterOffset());
+            } else if (!isSuperseded(source, state.loadedHead())) {
+                failed.add(source.getOffset());
             }
         }
         int count = 0;
         for (ScannedRecord record : found.records()) {
-            count += (request.getDryRun() ? state.isFinished(record.offset()) : state.reopen(record, now)) ? 1 : 0;
+            if (failed.contains(record.offset())) {
+                count += (request.getDryRun() ? state.isFinished(record.offset()) : state.reopen(record, now)) ? 1 : 0;
+            }
         }
-        return Optional.of(ReopenedRecords.newBuilder()
-                .setCount(count)
-                .setLogStartOffset(found.logStart())
-                .build());
+        return Optional.of(
+                result.setCount(count).setLogStartOffset(found.logStart()).build());
     }
 }

@@ -7,6 +7,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
@@ -278,8 +279,11 @@ public final class ShareGroups {
             store.writeGroup(group, true);
         }
         long epoch = store.nextEpoch(image.firstEpochSinceRecovery());
-        return ShareHead.newBuilder()
-                .setStateEpoch(epoch)
+        ShareHead.Builder head = ShareHead.newBuilder();
+        if (image.featureLevel() >= FeatureRange.QUEUES) {
+            head.setBaseOffset(offset);
+        }
+        return head.setStateEpoch(epoch)
                 .setBaseEpoch(epoch)
                 .setTopicPartitions(image.topics()
                         .withId(id.topic())

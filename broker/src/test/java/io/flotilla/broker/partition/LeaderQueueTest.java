@@ -11,6 +11,8 @@ import io.flotilla.broker.metadata.Cluster;
 import io.flotilla.broker.metadata.SimulatedLoop;
 import io.flotilla.broker.partition.request.Acks;
 import io.flotilla.broker.queue.AcquireResult;
+import io.flotilla.broker.queue.DeadLetterSink;
+import io.flotilla.broker.queue.Redrives;
 import io.flotilla.broker.queue.SharePartitionManager;
 import io.flotilla.broker.queue.SharePorts;
 import io.flotilla.broker.queue.ShareQuota;
@@ -25,8 +27,12 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.proto.internal.v1.DeadLetterSource;
+import io.flotilla.proto.internal.v1.ReopenRecords;
+import io.flotilla.proto.internal.v1.ReopenedRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +48,8 @@ class LeaderQueueTest {
     private final SimulatedLoop loop = new SimulatedLoop();
     private final ShareGroups groups = new ShareGroups(GroupQuota.unlimited(), group -> false);
     private final CompletableFuture<Void> deadLetterAck = new CompletableFuture<>();
+    private final List<DeadLetterSink.Entry> deadLetters = new ArrayList<>();
+    private long refusedOffset = -1;
     private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
     private MetadataImage image = Cluster.change(Cluster.threeBrokers(), Cluster.orders(Cluster.led(1, EPOCH, 0)))
             .after()
@@ -54,7 +62,7 @@ class LeaderQueueTest {
                     id -> Optional.of(leader.partition),
                     new LogReaders(Runnable::run, loop),
                     this::coordinate,
-                    (group, topic, entries) -> deadLetterAck,
+                    (group, topic, entries) -> writeDeadLetters(entries),
                     new ShareQuota(1 << 20)),
             List.of(loop));
 
@@ -101,6 +109,53 @@ class LeaderQueueTest {
     }
 
     @Test
+    void refusedDeadLetterStaysAndIsSentAgainOnlyAfterAConfigChange() {
+        refusedOffset = 0;
+        rejectOne();
+        rejectOne();
+        loop.pass(3_000);
+        assertThat(startOffset()).isCompletedWithValue(0L);
+        assertThat(deadLetters).extracting(entry -> entry.letter().offset()).containsExactly(0L, 1L);
+
+        refusedOffset = -1;
+        configure("errors.deadletterqueue.topic.name", "larger");
+        loop.pass(3_000);
+        assertThat(startOffset()).isCompletedWithValue(2L);
+    }
+
+    @Test
+    void redriveReopensOnlyTheRecordThatTheDeadLetterWasMadeOf() {
+        rejectOne();
+        String id = deadLetters.get(0).sourceId();
+
+        for (var other : List.of(
+                source().setSourceId(id.replace(":" + EPOCH + ":", ":" + (EPOCH - 1) + ":")),
+                source().setSourceId(id).setOffset(1),
+                source().setFailedMs(-1),
+                source().setValueHash(7))) {
+            assertThat(reopen(other).getGoneLettersList()).as("%s", other).hasSize(1);
+        }
+        assertThat(startOffset()).isCompletedWithValue(1L);
+        assertThat(reopen(source().setSourceId(id)).getCount()).isOne();
+        assertThat(startOffset()).isCompletedWithValue(0L);
+    }
+
+    @Test
+    void redriveSkipsARecordThatWasAcceptedAfterAReset() {
+        image = image.withFeatureLevel(FeatureRange.QUEUES);
+        groups.loaded(image);
+        rejectOne();
+        rejectOne();
+        groups.reset(GROUP, Map.of(ORDERS_0, 1L));
+        queues.unload(GROUP);
+        assertThat(acknowledge(locked(receive()), LockAction.ACCEPT)).isDone();
+
+        var source = source().setBaseEpoch(deadLetters.get(0).groupEpoch());
+        assertThat(reopen(source.setOffset(1)).getCount()).isZero();
+        assertThat(reopen(source.setOffset(0)).getCount()).isOne();
+    }
+
+    @Test
     void expiredLockWakesAWaitingWorker() {
         produce();
         locked(receive());
@@ -123,6 +178,36 @@ class LeaderQueueTest {
         assertThat(locked(receive()).records())
                 .extracting(Acquisition.Delivery::offset)
                 .containsExactly(2L);
+    }
+
+    private void rejectOne() {
+        if (deadLetterAck.complete(null)) {
+            configure("errors.deadletterqueue.topic.name", "failed");
+        }
+        produce();
+        assertThat(acknowledge(locked(receive()), LockAction.REJECT)).isDone();
+    }
+
+    private CompletableFuture<Void> writeDeadLetters(List<DeadLetterSink.Entry> entries) {
+        deadLetters.addAll(entries);
+        entries.stream()
+                .filter(entry -> entry.letter().offset() == refusedOffset)
+                .forEach(entry -> entry.onFailure().accept(new DeadLetterSink.Failure("too large", true)));
+        return deadLetterAck;
+    }
+
+    private static DeadLetterSource.Builder source() {
+        return DeadLetterSource.newBuilder();
+    }
+
+    private ReopenedRecords reopen(DeadLetterSource.Builder source) {
+        var request = ReopenRecords.newBuilder()
+                .setPartition(ShareGroups.message(ORDERS_0))
+                .addOffsets(source.getOffset())
+                .addSources(source);
+        var result = settled(Redrives.reopen(queues, GROUP, request.build()));
+        assertThat(result).isDone();
+        return result.join();
     }
 
     private void configure(String name, String value) {

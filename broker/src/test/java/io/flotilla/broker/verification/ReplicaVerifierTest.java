@@ -41,7 +41,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -69,7 +71,8 @@ class ReplicaVerifierTest {
                     () -> image,
                     new StaticBrokerConfig(1, List.of(), List.of()),
                     loop,
-                    Authorizer.DISABLED),
+                    Authorizer.DISABLED,
+                    group -> CompletableFuture.completedFuture(Set.of())),
             "CLIENT",
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());

@@ -142,8 +142,21 @@ final class Redrive {
                 if (result.nextOffset() == next) {
                     throw new CommandFailure(partition + " is not readable at offset " + next + "; retry later");
                 } else if (execute) {
-                    republished += options.republish ? republish(partition, result.goneOffsets()) : 0;
-                    result = call(partition, result.firstOffset(), executableEnd(partition, result), false);
+                    long stop = executableEnd(partition, result);
+                    if (options.republish) {
+                        List<Long> offsets = result.goneOffsets();
+                        int count = republish(partition, offsets);
+                        republished += count;
+                        stop = count == offsets.size() ? stop : offsets.get(count);
+                        if (stop == result.firstOffset()) {
+                            throw stopped(
+                                    partition,
+                                    stop,
+                                    "the dead letter has no copy, or the group does not read its source topic;"
+                                            + " start a consumer, or pass it with --skip-gone --max-records 1");
+                        }
+                    }
+                    result = execute(partition, result, stop);
                 }
                 offsetsLeft -= result.nextOffset() - result.firstOffset();
                 next = result.nextOffset();
@@ -157,6 +170,22 @@ final class Redrive {
         }
     }
 
+    private RedriveResult execute(TopicPartition partition, RedriveResult planned, long end) throws CommandFailure {
+        RedriveResult result = call(partition, planned.firstOffset(), end, false);
+        List<Long> missed = result.goneOffsets().stream()
+                .filter(offset -> !planned.goneOffsets().contains(offset))
+                .toList();
+        if (!missed.isEmpty() && !options.skipGone) {
+            throw new CommandFailure("the sources of offsets " + missed + " of " + partition
+                    + " were deleted during the redrive; redrive those with --from-offset and --republish");
+        }
+        return result;
+    }
+
+    private static CommandFailure stopped(TopicPartition partition, long offset, String reason) {
+        return new CommandFailure("stopped at offset " + offset + " of " + partition + ": " + reason);
+    }
+
     private RedriveResult call(TopicPartition partition, long from, long to, boolean dryRun) {
         return admin.shareGroups()
                 .redrive(group, partition, OptionalLong.of(from), (int) Math.max(1, to - from), dryRun);
@@ -167,17 +196,25 @@ final class Redrive {
         if (planned.goneOffsets().isEmpty() || options.republish || options.skipGone) {
             return planned.nextOffset();
         } else if (planned.goneOffsets().get(0) == planned.firstOffset()) {
-            throw new CommandFailure("stopped at offset " + planned.firstOffset() + " of " + partition
-                    + ": its source record has been deleted; add --republish or --skip-gone");
+            throw stopped(
+                    partition,
+                    planned.firstOffset(),
+                    "its source record was deleted or replaced, or the group can no longer"
+                            + " reopen it; add --republish or --skip-gone");
         }
         return planned.goneOffsets().get(0);
     }
 
-    /** Leaves out dead letters without a value, which hold no copy. Returns how many were published. */
+    /**
+     * Returns how many were published. Stops at a dead letter without a value, which holds no copy, and at one that
+     * names a topic that the group does not read, since headers can be forged.
+     */
     private int republish(TopicPartition partition, List<Long> offsets) throws IOException, CommandFailure {
         if (offsets.isEmpty()) {
             return 0;
         }
+        Set<String> topics = new TreeSet<>();
+        admin.shareGroups().describeShareGroup(group).partitions().keySet().forEach(id -> topics.add(id.topic()));
         List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
         try (Consumer consumer = new Consumer(
                         cluster.consumerConfig(Map.of("enable.auto.commit", "false", "auto.offset.reset", "none")));
@@ -189,11 +226,15 @@ final class Redrive {
                 if (letters.isEmpty()) {
                     throw new CommandFailure("timed out reading the dead letters of " + partition + "; retry later");
                 }
-                letters.stream()
-                        .filter(letter -> offsets.contains(letter.offset())
-                                && letter.value() != null
-                                && letter.value().length > 0)
-                        .forEach(letter -> sent.add(producer.send(source(letter))));
+                for (ConsumerRecord letter : letters) {
+                    if (sent.size() < offsets.size()
+                            && letter.offset() == offsets.get(sent.size())
+                            && letter.value() != null
+                            && letter.value().length > 0
+                            && topics.contains(source(letter).topic())) {
+                        sent.add(producer.send(source(letter)));
+                    }
+                }
             }
             sent.forEach(CompletableFuture::join);
         } catch (CompletionException e) {

@@ -233,6 +233,7 @@ public final class ShareGroupsCommand implements Callable<Integer> {
 
     private void describe(ShareGroupDescription found, RowsReport report) {
         String group = found.group();
+        found.warnings().forEach(warning -> warn("warning: group '" + group + "': " + warning));
         if (members) {
             found.members()
                     .forEach(member ->

@@ -71,6 +71,16 @@ public final class GroupLagMetrics implements MetricGroup {
                 Integer.toString(stored.id().partition()));
         readings.gauge("share_group_locked", "Records that consumers hold.", labels, stored.locked());
         readings.gauge("share_group_waiting", "Records that wait for a delay or a back-off.", labels, stored.waiting());
+        readings.gauge(
+                "share_group_dead_lettering",
+                "Failed records that wait for their dead letter.",
+                labels,
+                stored.deadLettering());
+        readings.gauge(
+                "share_group_dead_letters_blocked",
+                "1 if a config or an ACL prevents dead letters.",
+                labels,
+                lag.deadLettersBlocked() ? 1 : 0);
         readings.counter(
                 "share_group_redelivered_total", "Deliveries after a record's first.", labels, counts.getRedelivered());
         readings.counter(

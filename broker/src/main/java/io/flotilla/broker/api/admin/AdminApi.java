@@ -76,10 +76,12 @@ import io.flotilla.proto.v1.VerifyReplicasResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Authorizes and audits administrative requests, which {@link AdminOperations} runs. Thread-safe; never blocks. */
@@ -87,7 +89,9 @@ public final class AdminApi {
     private final AdminOperations operations;
     private final Authorizer authorizer;
     private final SecurityApi security;
+    private final DeadLetterConfigs deadLetters;
 
+    /** @param shareTopics finds the topics that a share group has read */
     public AdminApi(
             ControllerForwarder controller,
             RevisionWaiter revisions,
@@ -95,7 +99,9 @@ public final class AdminApi {
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
             Clock clock,
-            Authorizer authorizer) {
+            Authorizer authorizer,
+            Function<String, CompletableFuture<Set<String>>> shareTopics) {
+        this.deadLetters = new DeadLetterConfigs(authorizer, image, shareTopics);
         this.operations = new AdminOperations(controller, revisions, peers, image, configs, clock);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
@@ -209,14 +215,23 @@ public final class AdminApi {
     }
 
     public CompletableFuture<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request, CallContext caller) {
+        return deadLetters.sources(request, caller).thenCompose(sources -> alterConfigs(request, sources, caller));
+    }
+
+    private CompletableFuture<AlterConfigsResponse> alterConfigs(
+            AlterConfigsRequest request, Map<String, Set<String>> sources, CallContext caller) {
         var items = new AuthorizedItems<>(
                 request.getAlterationsList(),
-                entry -> authorizer.check(caller, ALTER_CONFIGS, owner(entry.getResource())));
+                entry -> authorizer
+                        .check(caller, ALTER_CONFIGS, owner(entry.getResource()))
+                        .or(() -> deadLetters.check(entry, sources, caller)));
         CompletableFuture<AlterConfigsResponse> allowed =
                 items.run(AlterConfigsResponse.getDefaultInstance(), entries -> {
                     var reduced = request.toBuilder()
                             .clearAlterations()
-                            .addAllAlterations(entries)
+                            .addAllAlterations(entries.stream()
+                                    .map(entry -> deadLetters.withPrincipal(entry, caller))
+                                    .toList())
                             .build();
                     return audited(reduced, caller, operations.alterConfigs(reduced, caller));
                 });

@@ -2,6 +2,7 @@ package io.flotilla.broker.api.admin;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.DeadLetterPrincipal;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import java.util.Optional;
@@ -25,6 +26,7 @@ public final class ConfigLengths {
     static Optional<FlotillaError> check(AlterConfigsRequest request) {
         return request.getAlterationsList().stream()
                 .flatMap(alteration -> alteration.getChangesList().stream())
+                .filter(change -> !change.getKey().equals(DeadLetterPrincipal.KEY))
                 .flatMap(change -> check(change.getKey(), change.getValue()).stream())
                 .findFirst();
     }

@@ -6,6 +6,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.DeadLetterPrincipal;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
@@ -103,6 +104,7 @@ final class DescribeConfigsHandler {
                 .forEach((key, value) -> entries.put(key, entry(key, value, ConfigSource.CONFIG_SOURCE_STATIC_BROKER)));
         image.groupOverrides(group)
                 .forEach((key, value) -> entries.put(key, entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_GROUP)));
+        entries.remove(DeadLetterPrincipal.KEY);
         DescribeConfigsResult.Builder result = DescribeConfigsResult.newBuilder();
         entries.values().forEach(result::addEntries);
         return result;

@@ -8,6 +8,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
@@ -22,6 +23,7 @@ import io.flotilla.proto.internal.v1.StoredShareGroup;
 import io.flotilla.proto.v1.RedriveRequest;
 import io.flotilla.proto.v1.RedriveResponse;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +47,18 @@ record PendingRedrive(
     static final int RECORDS_MAX = 1_000;
 
     CompletableFuture<RedriveResponse> start(PartitionId letters) {
+        if (router.image()
+                        .get()
+                        .topics()
+                        .named(request.getGroup())
+                        .filter(Queues::isQueue)
+                        .isPresent()
+                && request.getTopic().equals(Queues.deadLetters(request.getGroup()))) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.INVALID_REQUEST,
+                            "'" + request.getGroup() + "' is a queue; use 'flotilla queues --redrive'")
+                    .exception();
+        }
         long remembered = stored.getRedrivenList().stream()
                 .filter(position -> ShareGroups.partitionId(position).equals(letters))
                 .mapToLong(SharePosition::getOffset)
@@ -63,6 +77,15 @@ record PendingRedrive(
     }
 
     private CompletableFuture<RedriveResponse> reopen(DeadLetterSources letters) {
+        RedriveResponse range = letters.getRange();
+        if (!request.hasOffset() && range.getFirstOffset() > range.getEndOffset()) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.OFFSET_OUT_OF_RANGE,
+                            "the last redrive stopped at offset " + range.getFirstOffset()
+                                    + ", but the dead-letter partition now ends at " + range.getEndOffset()
+                                    + "; retry, or name the offset to start at")
+                    .exception();
+        }
         Map<PartitionId, List<DeadLetterSource>> sources = checkedSources(letters);
         Map<PartitionId, CompletableFuture<ShareResponse>> calls = new TreeMap<>();
         sources.forEach((id, some) -> calls.put(
@@ -75,20 +98,30 @@ record PendingRedrive(
                                         .addAllOffsets(some.stream()
                                                 .map(DeadLetterSource::getOffset)
                                                 .toList())
+                                        .addAllSources(some)
                                         .setDryRun(request.getDryRun())))));
         return CompletableFutures.allAsList(List.copyOf(calls.values())).thenApply(all -> {
             int reopened = 0;
-            Set<Long> gone = new TreeSet<>();
+            Set<Long> present = new TreeSet<>();
             for (var entry : sources.entrySet()) {
                 ReopenedRecords result =
                         Objects.requireNonNull(calls.get(entry.getKey())).join().getReopened();
                 reopened += result.getCount();
-                Set<Long> seen = new TreeSet<>();
                 entry.getValue().stream()
-                        .filter(source ->
-                                source.getOffset() < result.getLogStartOffset() && seen.add(source.getOffset()))
-                        .forEach(source -> gone.add(source.getLetterOffset()));
+                        .filter(source -> source.getOffset() >= result.getLogStartOffset())
+                        .forEach(source -> present.add(source.getLetterOffset()));
+                result.getGoneLettersList().forEach(present::remove);
             }
+            Set<DeadLetterSource> seen = new LinkedHashSet<>();
+            List<Long> gone = letters.getSourcesList().stream()
+                    .filter(source -> !present.contains(source.getLetterOffset()))
+                    .filter(source -> seen.add(source.toBuilder()
+                            .clearLetterOffset()
+                            .clearFailedMs()
+                            .clearBaseEpoch()
+                            .build()))
+                    .map(DeadLetterSource::getLetterOffset)
+                    .toList();
             return letters.getRange().toBuilder()
                     .setReopened(reopened)
                     .addAllGoneOffsets(gone)
@@ -98,7 +131,8 @@ record PendingRedrive(
     }
 
     /**
-     * The sources in partitions that the group has read. Throws, before any is reopened, if one of them must not be.
+     * The sources in partitions that the group has read, except in topics that may delete its finished records at any
+     * time. Throws, before any is reopened, if one of them must not be.
      */
     private Map<PartitionId, List<DeadLetterSource>> checkedSources(DeadLetterSources letters) {
         Map<PartitionId, Long> unfinished = new TreeMap<>();
@@ -113,6 +147,7 @@ record PendingRedrive(
                     .topics()
                     .named(source.getTopic())
                     .filter(topic -> topic.partition(source.getPartition()).isPresent())
+                    .filter(topic -> !Queues.retainingGroups(topic.configs()).contains(request.getGroup()))
                     .map(topic -> new PartitionId(topic.id(), source.getPartition()))
                     .filter(unfinished::containsKey)
                     .orElse(null);

@@ -12,6 +12,7 @@ import io.flotilla.broker.api.group.PartitionLagClient.PartitionOffset;
 import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.security.DeadLetterPolicy;
 import io.flotilla.broker.share.ShareErrors;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.model.call.CallContext;
@@ -58,6 +59,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -127,6 +129,7 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
                                 .filter(topic -> authorizer.mayDescribeTopic(caller, topic))
                                 .toList()));
             }
+            deadLetterWarning(group, topics(stored), caller).ifPresent(response::addWarnings);
             return lags.of(stored.getPartitionsList().stream()
                             .map(ShareAdminApi::next)
                             .toList())
@@ -138,6 +141,32 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
                                     .toList())
                             .build());
         });
+    }
+
+    private Optional<String> deadLetterWarning(String group, Set<String> topics, CallContext caller) {
+        boolean detailed = authorizer.allows(caller, AclOperation.DESCRIBE_CONFIGS, Resource.group(group))
+                && topics.stream().allMatch(topic -> authorizer.mayDescribeTopic(caller, topic));
+        return new DeadLetterPolicy(authorizer, image(), group)
+                .problem(topics)
+                .map(problem -> "failed records cannot be dead-lettered: "
+                        + (detailed
+                                ? problem
+                                : "the reason needs DESCRIBE_CONFIGS on the group, and DESCRIBE on its topics"));
+    }
+
+    /** The topics that a group has state of. For the broker's own use: checks no ACL. */
+    public CompletableFuture<Set<String>> topicsOf(String group) {
+        return stored(group).thenApply(this::topics);
+    }
+
+    private Set<String> topics(StoredShareGroup stored) {
+        Set<String> names = new TreeSet<>();
+        for (StoredShareSummary partition : stored.getPartitionsList()) {
+            image().topics()
+                    .withId(ShareGroups.partitionId(partition.getNext()).topic())
+                    .ifPresent(topic -> names.add(topic.name()));
+        }
+        return names;
     }
 
     private static PartitionOffset next(StoredShareSummary partition) {

@@ -8,7 +8,12 @@ import java.util.Optional;
  *
  * @param backlog empty if the partition's leader did not respond
  */
-public record ShareLag(String group, String topic, SharePartitionSummary stored, Optional<Backlog> backlog) {
+public record ShareLag(
+        String group,
+        String topic,
+        SharePartitionSummary stored,
+        Optional<Backlog> backlog,
+        boolean deadLettersBlocked) {
     /**
      * The stored state, combined with the log.
      *

@@ -2,6 +2,8 @@ package io.flotilla.broker.api.share;
 
 import io.flotilla.broker.api.group.PartitionLagClient;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.security.DeadLetterPolicy;
 import io.flotilla.broker.share.ShareGroupSummary;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.broker.share.SharePartitionSummary;
@@ -21,7 +23,11 @@ import java.util.stream.Stream;
  * so needs no consumer. Thread-safe.
  */
 public record ShareLagCollector(
-        GroupCoordinatorService coordinator, PartitionLagClient leaders, Supplier<MetadataImage> image, Clock clock) {
+        GroupCoordinatorService coordinator,
+        PartitionLagClient leaders,
+        Supplier<MetadataImage> image,
+        Clock clock,
+        Authorizer authorizer) {
     /** Never fails. Omits the groups of offsets partitions that are loading. */
     public CompletableFuture<List<ShareLag>> measure() {
         var stored = new CompletableFuture<List<ShareGroupSummary>>();
@@ -38,6 +44,7 @@ public record ShareLagCollector(
         MetadataImage metadata = image.get();
         List<ShareLag> lags = new ArrayList<>();
         for (ShareGroupSummary group : groups) {
+            var policy = new DeadLetterPolicy(authorizer, metadata, group.group());
             long delayMs = Math.max(0, metadata.shareGroupConfig(group.group()).delayMs());
             for (SharePartitionSummary stored : group.partitions()) {
                 LagResult atStart = logs.get(start(stored));
@@ -47,7 +54,12 @@ public record ShareLagCollector(
                         : Optional.of(backlog(stored, atStart.getLogStartOffset(), atNext, delayMs));
                 metadata.topics()
                         .withId(stored.id().topic())
-                        .ifPresent(topic -> lags.add(new ShareLag(group.group(), topic.name(), stored, backlog)));
+                        .ifPresent(topic -> lags.add(new ShareLag(
+                                group.group(),
+                                topic.name(),
+                                stored,
+                                backlog,
+                                policy.problem(List.of(topic.name())).isPresent())));
             }
         }
         return lags;

@@ -67,6 +67,8 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -96,7 +98,8 @@ public class AdminServiceTest {
                             List.of(new StaticBrokerConfig.Setting("node.id", "1", true)),
                             List.of(new StaticBrokerConfig.Setting("retention.ms", "60000", true))),
                     loop,
-                    Authorizer.DISABLED),
+                    Authorizer.DISABLED,
+                    group -> CompletableFuture.completedFuture(Set.of())),
             "CLIENT",
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());

@@ -3,6 +3,7 @@ package io.flotilla.quorum.command.admin;
 import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.DeadLetterPrincipal;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
@@ -34,11 +35,17 @@ final class GroupConfigs {
         Map<String, String> after = new TreeMap<>(before);
         for (ConfigChange change : changes) {
             Optional<String> value = change.hasValue() ? Optional.of(change.getValue()) : Optional.empty();
-            Optional<String> invalid = GroupConfigKey.validate(change.getKey(), value);
+            Optional<String> invalid =
+                    change.getKey().equals(DeadLetterPrincipal.KEY) && image.featureLevel() >= FeatureRange.QUEUES
+                            ? Optional.empty()
+                            : GroupConfigKey.validate(change.getKey(), value);
             if (invalid.isPresent()) {
                 return refused(ErrorCode.INVALID_CONFIG, invalid.get());
             }
             after.compute(change.getKey(), (key, old) -> value.orElse(null));
+        }
+        if (GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.valueIn(after).isEmpty()) {
+            after.remove(DeadLetterPrincipal.KEY);
         }
         if (after.equals(before)) {
             return Optional.empty();

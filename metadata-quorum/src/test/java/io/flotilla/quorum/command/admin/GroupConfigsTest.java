@@ -8,6 +8,7 @@ import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.Replay;
 import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.DeadLetterPrincipal;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
@@ -38,6 +39,24 @@ class GroupConfigsTest {
 
         alter(deleting(groupConfig("workers", ORDERING, "")));
 
+        assertThat(cluster.image().groupConfigs()).isEmpty();
+    }
+
+    @Test
+    void deadLetterPrincipalNeedsItsFeatureLevelAndEndsWithTheTopic() {
+        var principal = groupConfig("workers", DeadLetterPrincipal.KEY, "192.0.2.1 User:CN=a b");
+        assertThat(error(TestCluster.atLevel(FeatureRange.QUEUES - 1, 1), principal)
+                        .getMessage())
+                .contains("unknown group config");
+
+        alter(groupConfig("workers", "errors.deadletterqueue.topic.name", "failed"));
+        alter(principal);
+        assertThat(DeadLetterPrincipal.of(cluster.image(), "workers")
+                        .orElseThrow()
+                        .principal())
+                .isEqualTo("User:CN=a b");
+
+        alter(deleting(groupConfig("workers", "errors.deadletterqueue.topic.name", "")));
         assertThat(cluster.image().groupConfigs()).isEmpty();
     }
 

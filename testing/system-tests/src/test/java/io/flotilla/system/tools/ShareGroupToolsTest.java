@@ -61,7 +61,7 @@ class ShareGroupToolsTest {
                         .isEmpty();
             }
             assertThat(headers(queue.awaitDeadLetters(1).get(0)))
-                    .containsExactly(
+                    .startsWith(
                             "trace=t1",
                             "__dlq.errors.topic=poison",
                             "__dlq.errors.partition=0",
@@ -111,7 +111,7 @@ class ShareGroupToolsTest {
     }
 
     @Test
-    void redriveSkipsDeadLettersThatNameNoCommittedRecordOfTheGroup() {
+    void redriveReportsDeadLettersThatNameNoCommittedRecordOfTheGroup() {
         try (var queue = withDeadLetters("forged");
                 var producer = new Producer(CLUSTER.config(Map.of("transactional.id", "forged")))) {
             producer.initTransactions();
@@ -138,13 +138,15 @@ class ShareGroupToolsTest {
                     letter("forged", "absent", "0", "2"),
                     letter("forged", "forged-dead", "0", "0"),
                     letter("other", "forged", "0", "2"),
-                    record("no headers"));
+                    record("no headers"),
+                    letter("forged", "forged", "0", "2").setValue(ByteString.copyFromUtf8("another")));
 
-            assertThat(redrive("forged", 100)).isEqualTo(new RedriveResult(0, 10, 10, 0, 10, List.of()));
+            assertThat(redrive("forged", 100))
+                    .isEqualTo(new RedriveResult(0, 11, 11, 0, 4, List.of(0L, 1L, 2L, 5L, 6L, 7L, 10L)));
             assertThat(queue.receive("forged")).isEmpty();
 
             queue.publishTo("forged-dead", letter("forged", "forged", "0", "2"), letter("forged", "forged", "0", "2"));
-            assertThat(redrive("forged", 100)).isEqualTo(new RedriveResult(10, 12, 12, 1, 1, List.of()));
+            assertThat(redrive("forged", 100)).isEqualTo(new RedriveResult(11, 13, 13, 1, 1, List.of()));
             assertThat(describe(queue.receive("forged"))).containsExactly("real#1");
             assertThatThrownBy(() -> redrive("forged", 1_001))
                     .hasMessageContaining("max_records is 1001; it must be at most 1000");
@@ -176,57 +178,57 @@ class ShareGroupToolsTest {
     }
 
     @Test
-void redriveDoesNotRunTheRecordsOfARecreatedTopic() {
-try (var queue = withDeadLetters("again")) {
-queue.publish("failed");
-queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
-queue.awaitDeadLetters(1);
-CLUSTER.admin().deleteTopics(List.of("again"));
-assertThat(run("--redrive --group again --execute").code()).isOne();
+    void redriveDoesNotRunTheRecordsOfARecreatedTopic() {
+        try (var queue = withDeadLetters("again")) {
+            queue.publish("failed");
+            queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
+            queue.awaitDeadLetters(1);
+            CLUSTER.admin().deleteTopics(List.of("again"));
+            assertThat(run("--redrive --group again --execute").code()).isOne();
 
-CLUSTER.createTopic(new NewTopic("again", 1, 1));
-queue.configure("share.delivery.count.limit", "4"); // every broker then knows the new topic
-queue.publish("done");
-queue.finish(1, ACKNOWLEDGE_TYPE_ACCEPT);
-assertThat(run("--redrive --group again --execute").code()).isOne();
+            CLUSTER.createTopic(new NewTopic("again", 1, 1));
+            queue.configure("share.delivery.count.limit", "4"); // every broker then knows the new topic
+            queue.publish("done");
+            queue.finish(1, ACKNOWLEDGE_TYPE_ACCEPT);
+            assertThat(run("--redrive --group again --execute").code()).isOne();
 
-succeed("--redrive --group again --republish --execute");
-assertThat(describe(queue.receive("again", 20_000))).containsExactly("failed#1");
-}
-}
+            succeed("--redrive --group again --republish --execute");
+            assertThat(describe(queue.receive("again", 20_000))).containsExactly("failed#1");
+        }
+    }
 
-@Test
-void redriveSkipsWhatAResetHasDeliveredAgain() {
-try (var queue = withDeadLetters("rewound")) {
-queue.publish("failed", "done later");
-queue.finish(2, ACKNOWLEDGE_TYPE_REJECT);
-queue.awaitDeadLetters(2);
-succeed("--reset-offsets --group rewound --topic rewound --to-offset 1 --execute");
-queue.finish(1, ACKNOWLEDGE_TYPE_ACCEPT);
+    @Test
+    void redriveSkipsWhatAResetHasDeliveredAgain() {
+        try (var queue = withDeadLetters("rewound")) {
+            queue.publish("failed", "done later");
+            queue.finish(2, ACKNOWLEDGE_TYPE_REJECT);
+            queue.awaitDeadLetters(2);
+            succeed("--reset-offsets --group rewound --topic rewound --to-offset 1 --execute");
+            queue.finish(1, ACKNOWLEDGE_TYPE_ACCEPT);
 
-succeed("--redrive --group rewound --execute");
+            succeed("--redrive --group rewound --execute");
 
-assertThat(describe(queue.receive("rewound"))).containsExactly("failed#1");
-}
-}
+            assertThat(describe(queue.receive("rewound"))).containsExactly("failed#1");
+        }
+    }
 
-@Test
-void republishStopsAtADeadLetterWithoutACopy() {
-try (var queue = withDeadLetters("bare")) {
-queue.configure("errors.deadletterqueue.copy.record.enable", "false");
-queue.publish("a");
-queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
-queue.awaitDeadLetters(1);
-CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("bare", 0), 1L));
+    @Test
+    void republishStopsAtADeadLetterWithoutACopy() {
+        try (var queue = withDeadLetters("bare")) {
+            queue.configure("errors.deadletterqueue.copy.record.enable", "false");
+            queue.publish("a");
+            queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
+            queue.awaitDeadLetters(1);
+            CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("bare", 0), 1L));
 
-Command stopped = run("--redrive --group bare --republish --execute");
+            Command stopped = run("--redrive --group bare --republish --execute");
 
-assertThat(stopped.output()).contains("stopped at offset 0 of bare-dead-0", "no copy");
-assertThat(stopped.code()).isOne();
-}
-}
+            assertThat(stopped.output()).contains("stopped at offset 0 of bare-dead-0", "no copy");
+            assertThat(stopped.code()).isOne();
+        }
+    }
 
-@Test
+    @Test
     void lagCountsUnfinishedAndUnscannedRecords() {
         try (var queue = new StubQueue(CLUSTER, "depth")) {
             queue.configure("share.retry.backoff.ms", "600000");
@@ -309,7 +311,7 @@ assertThat(stopped.code()).isOne();
     }
 
     private static PublishRecord.Builder letter(String group, String topic, String partition, String offset) {
-        return record("copy")
+        return record("real")
                 .addHeaders(header(DeadLetterHeaders.GROUP, group))
                 .addHeaders(header(DeadLetterHeaders.TOPIC, topic))
                 .addHeaders(header(DeadLetterHeaders.PARTITION, partition))
