@@ -112,6 +112,13 @@ groups:
         annotations:
           summary: "Share group {{ $labels.group }} has not finished a record of {{ $labels.topic }} for over 15 minutes"
           runbook: docs/operate/monitoring.md#old-queue-record
+      - alert: FlotillaDeadLettersStuck
+        expr: max by (job, group, topic) (flotilla_share_group_dead_letters_blocked + flotilla_share_group_dead_lettering) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} cannot dead-letter records of {{ $labels.topic }}"
+          runbook: docs/operate/monitoring.md#stuck-dead-letters
       - alert: FlotillaQueueRecordsDiscarded
         expr: >-
           sum by (job, group, topic) (increase(flotilla_share_group_lost_total[1h])) > 0

@@ -50,6 +50,22 @@ tests:
               summary: Share group g has not finished a record of t for over 15 minutes
               runbook: docs/operate/monitoring.md#old-queue-record
       - {eval_time: 31m, alertname: FlotillaOldQueueRecord, exp_alerts: []}
+  - name: a dead-letter topic is missing, and then too small for a record
+    interval: 1m
+    input_series:
+      - series: flotilla_share_group_dead_letters_blocked{group="g",topic="t"}
+        values: 1x5 0x15
+      - series: flotilla_share_group_dead_lettering{group="g",topic="t"}
+        values: 0x5 1x7 0x7
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: FlotillaDeadLettersStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, group: g, topic: t}
+            exp_annotations:
+              summary: Share group g cannot dead-letter records of t
+              runbook: docs/operate/monitoring.md#stuck-dead-letters
+      - {eval_time: 15m, alertname: FlotillaDeadLettersStuck, exp_alerts: []}
   - name: one group loses a record, one drops a record, and the coordinator of a third moves
     interval: 1m
     input_series:
