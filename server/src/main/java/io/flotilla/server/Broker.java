@@ -187,6 +187,11 @@ public final class Broker {
         return services.transactions;
     }
 
+    /** Enforces the retention of topics that wait for share groups. Call periodically; may read the disk. */
+    public void pollShareRetention() {
+        services.shares.retention.poll(registry().all());
+    }
+
     public SharePartitionManager sharePartitions() {
         return services.shares.partitions;
     }

@@ -6,6 +6,7 @@ import io.flotilla.broker.network.PeerTransport;
 import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.queue.RetentionPoller;
 import io.flotilla.broker.replica.LogManager;
 import io.flotilla.broker.rpc.LeaderHintInterceptor;
 import io.flotilla.broker.worker.Workers;
@@ -163,12 +164,17 @@ final class BrokerRole implements AutoCloseable {
                 .scheduleWithFixedDelay(
                         broker.engine.moves()::doWork, MOVE_TICK_MS, MOVE_TICK_MS, TimeUnit.MILLISECONDS);
         long intervalMs = config.storage().logs().checkIntervalMs();
-        threads.single("log-retention")
-                .scheduleWithFixedDelay(
-                        () -> base.registry.all().forEach(Partition::deleteOldSegments),
-                        Math.min(intervalMs, FIRST_RETENTION_MS),
-                        intervalMs,
-                        TimeUnit.MILLISECONDS);
+        var retention = threads.single("log-retention");
+        var unused = retention.scheduleWithFixedDelay(
+                broker::pollShareRetention,
+                RetentionPoller.INTERVAL_MS,
+                RetentionPoller.INTERVAL_MS,
+                TimeUnit.MILLISECONDS);
+        retention.scheduleWithFixedDelay(
+                () -> base.registry.all().forEach(Partition::deleteOldSegments),
+                Math.min(intervalMs, FIRST_RETENTION_MS),
+                intervalMs,
+                TimeUnit.MILLISECONDS);
     }
 
     /** The logs, and a future that completes when their recovery ends. */

@@ -203,6 +203,7 @@ final class LogDirectories implements AutoCloseable {
             writers.add(cleaning);
             cleaning.scheduleWithFixedDelay(
                     cleaner::cleanDirtyLogs, config.backoffMs(), config.backoffMs(), TimeUnit.MILLISECONDS);
+            var unused = cleaning.scheduleWithFixedDelay(cleaner::removeFinished, 1, 1, TimeUnit.SECONDS);
         }
     }
 

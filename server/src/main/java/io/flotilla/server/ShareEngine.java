@@ -10,6 +10,7 @@ import io.flotilla.broker.metadata.GrpcChannels;
 import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.peer.GrpcPeerMethod;
 import io.flotilla.broker.peer.SharePeers;
+import io.flotilla.broker.queue.RetentionPoller;
 import io.flotilla.broker.queue.SharePartitionManager;
 import io.flotilla.broker.queue.SharePorts;
 import io.flotilla.broker.queue.ShareQuota;
@@ -30,6 +31,7 @@ final class ShareEngine {
     final ShareQuota quota;
     final ShareRouter router;
     final SharePartitionManager partitions;
+    final RetentionPoller retention;
     final KafkaShareApi kafka;
     final ShareAdminApi admin;
 
@@ -64,6 +66,7 @@ final class ShareEngine {
                         new DeadLetterPublisher(publish, base.image, base.security.authorizer()),
                         quota),
                 base.ports.gatewayLoops());
+        this.retention = new RetentionPoller(router::toCoordinator, base.ports.lookups(), quota.limitBytes() / 4);
         this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image);
         this.handler = new PeerShareHandler(
                 groups.shards,

@@ -128,8 +128,10 @@ public final class CompactionState {
      *
      * @param checkpointedStart the durable log start offset; deleted records from here on may reappear after a restart
      * @param limit all records below this offset are stable and durable, and their index files are written
+     * @param finished no other record may be removed
      */
-    public record Claim(LogView view, long checkpointedStart, long limit, long cleanedTo, int changes) {}
+    public record Claim(
+            LogView view, long checkpointedStart, long limit, long cleanedTo, int changes, FinishedOffsets finished) {}
 
     /** Claims the log. Returns false if it is closed, claimed, or has cleaned segments still to install. */
     public synchronized boolean claim() {
@@ -152,7 +154,13 @@ public final class CompactionState {
         long settled = Math.min(stable, log.durableEnd());
         cleanedOffset = Math.max(0, cleanedTo());
         long start = Math.min(view.logStart(), log.pendingDeletion().checkpointedStart());
-        return new Claim(view, start, Math.min(settled, indexFiles.pendingFrom()), cleanedTo(), known);
+        return new Claim(
+                view,
+                start,
+                Math.min(settled, indexFiles.pendingFrom()),
+                cleanedTo(),
+                known,
+                log.shareRetention().finished());
     }
 
     /** Creates the output file; null if the claim is stale. */
@@ -179,6 +187,11 @@ public final class CompactionState {
         }
         if (file.segment().nextOffset() <= deletedBelow) {
             return Outcome.NOT_WANTED;
+        }
+        if (!log.shareRetention()
+                .finished()
+                .containsAll(claim.finished(), file.baseOffset(), file.segment().nextOffset())) {
+            return Outcome.VOID; // a group was reset or added, or a redrive has reopened a record
         }
         segments.forEach(LogSegment::detach); // done first, since a read error must not fail the directory
         storage.health()

@@ -27,6 +27,11 @@ public record LogConfig(
     private static final int BYTES_WORTH_COMPANIONS_MAX = 64 << 10;
     private static final long SEGMENT_MS = 7 * 24 * 3_600_000L;
 
+    /** Space is freed by the segment, so partition.max.bytes spans at least this many. */
+    private static final int LIMITED_SEGMENTS = 8;
+
+    private static final int LIMITED_SEGMENT_BYTES_MIN = 4 << 10;
+
     /** 128 MiB segments, an index entry per 4 KiB, and one week for rolling and retention. */
     public static final LogConfig DEFAULT = new LogConfig(128 << 20, 4096, ProducerLimits.DEFAULT);
 
@@ -81,8 +86,9 @@ public record LogConfig(
     LogConfig with(LogSettings topic) {
         var rules = compaction.with(topic.compaction());
         long spanMs = topic.segmentMs().orElse(segmentMs);
+        long bytesMax = Math.max(LIMITED_SEGMENT_BYTES_MIN, topic.partitionBytesMax() / LIMITED_SEGMENTS);
         return new LogConfig(
-                topic.segmentBytes().orElse(segmentBytes),
+                (int) Math.min(topic.segmentBytes().orElse(segmentBytes), bytesMax),
                 indexIntervalBytes,
                 producers,
                 rules.policy().compacts() ? Math.min(spanMs, rules.lagMsMax()) : spanMs, // roll within the maximum lag

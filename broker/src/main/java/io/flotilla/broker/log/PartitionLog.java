@@ -2,6 +2,7 @@ package io.flotilla.broker.log;
 
 import io.flotilla.broker.isr.EpochEnd;
 import io.flotilla.broker.log.file.DirectoryHealth;
+import io.flotilla.broker.log.file.LogFolder;
 import io.flotilla.broker.log.producer.ProducerState;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.LogCorruption;
@@ -32,6 +33,7 @@ public final class PartitionLog {
     private final FlushState durable;
     private final SegmentsPendingDeletion pendingDeletion;
     private final CompactionState compaction;
+    private final ShareRetention shareRetention = new ShareRetention(this);
 
     private LeaderEpochCache epochs;
     private ProducerState producers;
@@ -77,7 +79,32 @@ public final class PartitionLog {
 
     /** Applies the topic's overrides, effective from the next append or retention check. */
     public void configure(LogSettings topic) {
+        if (!LogFolder.isInternal(folder())) { // a coordinator must be able to write and compact
+            shareRetention.configure(topic);
+        }
         config = storage.config().with(topic);
+    }
+
+    /** Any thread. */
+    public ShareRetention shareRetention() {
+        return shareRetention;
+    }
+
+    /** A full log takes no append that would roll it, and the cleaner leaves the active segment alone. */
+    public void rollIfFull() {
+        if (shareRetention.isFull() && segments.active().sizeBytes() > config.segmentBytes()) {
+            checkWritable();
+            storage.health().runOrFail(() -> {
+                DirectoryHealth.runIfSpace(this::roll);
+                view = newView();
+                return logEnd;
+            });
+        }
+    }
+
+    /** Whether the cleaner needs space from a rolled segment that awaits its flush. */
+    public boolean blocksCleaning() {
+        return !indexFiles.isEmpty() && shareRetention.excessBytes() > 0;
     }
 
     public TimestampBounds timestampBounds() {
@@ -90,10 +117,18 @@ public final class PartitionLog {
 
     /** The log start offset that retention calls for; unchanged for a compact-only topic. Any thread. */
     public long retentionStartOffset(long highWatermark, long nowMs) {
+        return retentionStartIfFinished(
+                Math.min(highWatermark, shareRetention.finished().firstUnfinished()), nowMs);
+    }
+
+    /** As {@link #retentionStartOffset}, if all records below {@code end} were committed and finished. */
+    public long retentionStartIfFinished(long end, long nowMs) {
         var limits = config;
         var now = view;
         return limits.compaction().policy().deletes()
-                ? Math.max(now.logStart(), limits.retention().startOf(now.extents(), highWatermark, nowMs))
+                ? Math.max(
+                        shareRetention.startForSpace(now, end),
+                        limits.retention().startOf(now.extents(), end, nowMs))
                 : now.logStart();
     }
 
@@ -463,6 +498,7 @@ public final class PartitionLog {
         storage.health().runOrFailUnlessFull(announcement);
         truncations.begin();
         indexFiles.clear();
+        shareRetention.forget();
     }
 
     /** Advances the log start offset and queues segments below it for deletion. Open slices stay readable. */

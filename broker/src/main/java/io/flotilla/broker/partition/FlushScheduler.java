@@ -48,7 +48,10 @@ final class FlushScheduler {
         PartitionLog log = context.log();
         boolean awaited = context.durability() == Durability.SYNCED;
         boolean blocksDeletion = log.logStart() > log.durableEnd(); // only flushed segments are deleted
-        if (!busy && !backingOff && (awaited || flushRequested || blocksDeletion) && log.needsSync()) {
+        if (!busy
+                && !backingOff
+                && (awaited || flushRequested || blocksDeletion || log.blocksCleaning())
+                && log.needsSync()) {
             FlushTask flushTask = awaited ? log.beginCommit() : log.beginSync();
             busy = true;
             flushRequested = false;

@@ -4,8 +4,10 @@ import io.flotilla.broker.isr.CommittedPartition;
 import io.flotilla.broker.isr.EpochEnd;
 import io.flotilla.broker.isr.LeaderStart;
 import io.flotilla.broker.isr.LeaderState;
+import io.flotilla.broker.log.FinishedOffsets;
 import io.flotilla.broker.log.FlushTask;
 import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.log.ShareRetention;
 import io.flotilla.broker.log.directory.PausedLog;
 import io.flotilla.broker.log.directory.SpaceUse;
 import io.flotilla.broker.log.producer.ActiveProducer;
@@ -416,16 +418,33 @@ public final class Partition implements FollowerPartition {
      * calling thread.
      */
     public void deleteOldSegments() {
-        PartitionStatus seen = status;
-        if (seen.role() == Role.LEADER && log().corruption() == null) {
-            log().view().loadAppendTimes(context.services().clock().wallMs());
-            if (log().retentionStartOffset(
-                                    seen.highWatermark(),
-                                    context.services().clock().expiryMs())
-                    > seen.logStart()) {
-                dispatch(ReplicaRole::deleteOldSegments);
-            }
+        if (log().shareRetention().groups().isEmpty() && exceedsRetention()) { // otherwise onFinished deletes
+            dispatch(ReplicaRole::deleteOldSegments);
         }
+    }
+
+    /** Whether this replica leads, and has segments to delete unless a share group needs them. May read the disk. */
+    public boolean exceedsRetention() {
+        PartitionStatus seen = status;
+        if (seen.role() != Role.LEADER || log().corruption() != null) {
+            return false;
+        }
+        log().view().loadAppendTimes(context.services().clock().wallMs());
+        return log().retentionStartIfFinished(
+                                seen.highWatermark(), context.services().clock().expiryMs())
+                > seen.logStart();
+    }
+
+    /** Applies what the coordinators of {@code retention.share.groups} have committed, and enforces retention. */
+    public void onFinished(FinishedOffsets finished, List<ShareRetention.Progress> progress) {
+        dispatch(current -> {
+            if (!isTerminated() && log().corruption() == null) {
+                log().shareRetention().update(finished, progress, current.leaderEpoch(), current.highWatermark());
+                current.deleteOldSegments();
+                log().rollIfFull();
+                context.markDirty();
+            }
+        });
     }
 
     // ---- replication ---------------------------------------------------------------------------------------------

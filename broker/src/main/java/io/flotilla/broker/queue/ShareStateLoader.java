@@ -7,6 +7,7 @@ import io.flotilla.broker.partition.request.ResultCallback;
 import io.flotilla.broker.share.AcquireParams;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
@@ -33,7 +34,8 @@ final class ShareStateLoader {
                 && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default
             request.setEarliestOffset(reader.log().view().logStart()).setFromEarliest(first.member() == null);
         }
-        String offsetReset = config.offsetReset().isEmpty() ? "latest" : config.offsetReset();
+        String offsetReset =
+                isRetained(context) ? "earliest" : config.offsetReset().isEmpty() ? "latest" : config.offsetReset();
         long nowMs = context.ports.clock().wallMs();
         return ShareLogReader.async(
                         offsetReset.equals("earliest") || offsetReset.equals("latest")
@@ -47,6 +49,17 @@ final class ShareStateLoader {
                 .thenCompose(response -> logEnd(
                                 context, response.getLoaded().getHead().getProgress())
                         .thenApply(end -> new Loaded(response.getLoaded(), end)));
+    }
+
+    /** Such a group must not skip records, since retention would take them for finished. */
+    private static boolean isRetained(ShareContext context) {
+        return context.ports
+                .image()
+                .get()
+                .topics()
+                .withId(context.id.topic())
+                .filter(topic -> Queues.retainingGroups(topic.configs()).contains(context.group))
+                .isPresent();
     }
 
     /** After an unclean election, new records may already have taken the lost offsets. Their leader epoch shows it. */

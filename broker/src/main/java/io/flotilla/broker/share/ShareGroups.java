@@ -11,8 +11,10 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.FinishedShareOffsets;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
+import io.flotilla.proto.internal.v1.ReadFinishedOffsets;
 import io.flotilla.proto.internal.v1.ShareGroupValue;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.SharePage;
@@ -240,6 +242,11 @@ public final class ShareGroups {
         return accept(WrittenShareState.newBuilder()
                 .setFull(quota.offsetBytes().used() > quota.offsetBytes().limit())
                 .build());
+    }
+
+    /** For retention. A group without state has finished nothing. */
+    public ShareDecision<FinishedShareOffsets> readFinished(String group, ReadFinishedOffsets request) {
+        return accept(FinishedOffsetsReader.read(store.get(group, partitionId(request.getFrom())), request));
     }
 
     /** Checks that the group and these share partitions may be created, where they do not exist. */

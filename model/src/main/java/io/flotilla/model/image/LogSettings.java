@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -16,6 +17,8 @@ import java.util.OptionalLong;
  * @param appendTimes whether timestamps are LogAppendTime instead of CreateTime
  * @param timestampBeforeMaxMs how far a record's timestamp may lie before the leader's clock
  * @param timestampAfterMaxMs how far a record's timestamp may lie after the leader's clock
+ * @param retainingGroups the share groups whose unfinished records are kept
+ * @param partitionBytesMax a partition of this size rejects records; Long.MAX_VALUE for no limit
  */
 public record LogSettings(
         OptionalInt segmentBytes,
@@ -26,7 +29,9 @@ public record LogSettings(
         CompactionSettings compaction,
         boolean appendTimes,
         OptionalLong timestampBeforeMaxMs,
-        OptionalLong timestampAfterMaxMs) {
+        OptionalLong timestampAfterMaxMs,
+        List<String> retainingGroups,
+        long partitionBytesMax) {
     /** Largest segment: 1 GiB, well below the 2 GiB limit of protobuf parsers. */
     public static final int SEGMENT_BYTES_MAX = 1 << 30;
 
@@ -36,6 +41,7 @@ public record LogSettings(
     /** Reads configs that {@link TopicConfigKey} has checked, and clamps values to the ranges that a log supports. */
     public static LogSettings of(Map<String, String> configs) {
         OptionalLong bytes = number(configs, TopicConfigKey.SEGMENT_BYTES);
+        long bytesMax = number(configs, TopicConfigKey.PARTITION_MAX_BYTES).orElse(-1);
         return new LogSettings(
                 bytes.isPresent()
                         ? OptionalInt.of((int) Math.min(bytes.getAsLong(), SEGMENT_BYTES_MAX))
@@ -47,7 +53,9 @@ public record LogSettings(
                 CompactionSettings.of(configs),
                 TopicConfigKey.MESSAGE_TIMESTAMP_TYPE.valueIn(configs).equals("LogAppendTime"),
                 number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
-                number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS));
+                number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS),
+                Queues.retainingGroups(configs),
+                bytesMax < 0 ? Long.MAX_VALUE : bytesMax);
     }
 
     static OptionalLong number(Map<String, String> configs, TopicConfigKey key) {

@@ -46,6 +46,9 @@ public record PeerShareHandler(
             case WRITE ->
                 submit(group, (groups, now) -> groups.write(group, request.getWrite()))
                         .thenApply(written -> response.setWritten(written).build());
+            case READ_FINISHED ->
+                submit(group, (groups, now) -> groups.readFinished(group, request.getReadFinished()))
+                        .thenApply(finished -> response.setFinished(finished).build());
             case ACQUIRE -> new RecordDelivery(this, group, request.getAcquire(), sent).start();
             case ACKNOWLEDGE ->
                 acknowledge(group, request.getAcknowledge())

@@ -24,6 +24,7 @@ import io.flotilla.model.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
@@ -84,7 +85,8 @@ final class CleanerTask {
         var rules = log.compaction().config().compaction();
         claim.view().loadAppendTimes(clock.wallMs());
         long expiryMs = clock.expiryMs(); // a wrong clock must not shorten min.compaction.lag.ms
-        var part = CleanableRange.of(claim.view().extents(), claim.cleanedTo(), claim.limit(), rules, expiryMs);
+        long limit = Math.min(claim.limit(), claim.finished().firstUnfinished());
+        var part = CleanableRange.of(claim.view().extents(), claim.cleanedTo(), limit, rules, expiryMs);
         if (part.isEmpty() || part.isDue(rules) || rules.lagMsMax() == Long.MAX_VALUE) {
             return part;
         }
@@ -106,6 +108,35 @@ final class CleanerTask {
      * {@link DiskException} takes the directory offline.
      */
     CleanerStats run() {
+        return withSegments(this::clean);
+    }
+
+    /** Like {@link #run}, but removes the finished records of the range, whatever their keys. Counts only bytes. */
+    CleanerStats removeFinished() {
+        return withSegments(segments -> {
+            write(
+                    segments.stream()
+                            .filter(segment -> segment.baseOffset() >= part.from())
+                            .toList(),
+                    new FinishedFilter(claim.finished(), retainedProducerBatches(segments)));
+            return abortReason != null
+                    ? CleanerStats.aborted(abortReason)
+                    : new CleanerStats(
+                            CleanerStats.Outcome.WHOLE,
+                            part.from(),
+                            part.end(),
+                            bytesBefore,
+                            bytesAfter,
+                            0,
+                            0,
+                            0,
+                            0,
+                            0,
+                            0);
+        });
+    }
+
+    private CleanerStats withSegments(Function<List<LogSegment>, CleanerStats> cleaning) {
         var held = new ArrayList<LogSegment>();
         try {
             for (var segment : claim.view().segmentsBelow(part.end())) {
@@ -115,7 +146,7 @@ final class CleanerTask {
                     return CleanerStats.aborted(CleanerStats.Outcome.LOG_CHANGED);
                 }
             }
-            return held.isEmpty() ? CleanerStats.aborted(CleanerStats.Outcome.LOG_CHANGED) : clean(held);
+            return held.isEmpty() ? CleanerStats.aborted(CleanerStats.Outcome.LOG_CHANGED) : cleaning.apply(held);
         } catch (CorruptLogException e) {
             return CleanerStats.aborted(abortAsCorrupt(e.corruption()));
         } catch (LogTruncatedException e) {
@@ -248,7 +279,7 @@ final class CleanerTask {
         return true;
     }
 
-    private void write(List<LogSegment> segments, CompactionFilter filter) {
+    private void write(List<LogSegment> segments, BatchFilter filter) {
         int first = 0;
         while (first < segments.size() && abortReason == null) {
             int count = writeGroup(segments.subList(first, segments.size()), filter);
@@ -262,7 +293,7 @@ final class CleanerTask {
     }
 
     /** Cleans as many segments as fit into one file, swaps it in, and returns their number. */
-    private int writeGroup(List<LogSegment> segments, CompactionFilter filter) {
+    private int writeGroup(List<LogSegment> segments, BatchFilter filter) {
         if (!hasRoomFor(segments.get(0))) {
             abortReason = CleanerStats.Outcome.NO_SPACE;
             return 0;
@@ -314,7 +345,7 @@ final class CleanerTask {
                 && next.nextOffset() - file.baseOffset() <= Integer.MAX_VALUE;
     }
 
-    private boolean addTo(CleanedSegment file, BatchView batch, CompactionFilter filter) {
+    private boolean addTo(CleanedSegment file, BatchView batch, BatchFilter filter) {
         long before = file.sizeBytes();
         var entry = DecompressionLimit.run(batch, () -> filter.filter(batch, aborted));
         // A rewritten batch can grow: it may change its encoding, and is compressed at the broker's level.

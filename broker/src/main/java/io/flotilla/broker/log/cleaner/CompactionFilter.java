@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * horizon. Removes records without a key, and those of aborted transactions. Clears the transactional bit of committed
  * batches, so that they no longer need their marker. Not thread-safe.
  */
-final class CompactionFilter {
+final class CompactionFilter implements BatchFilter {
     private final OffsetMap latest;
     private final Scope scope;
     private final LongPredicate isNeededByProducerState;
@@ -50,9 +50,8 @@ final class CompactionFilter {
         this.isNeededByProducerState = isNeededByProducerState;
     }
 
-    /** Returns the retained part of the next batch, or null if only its offsets remain. */
-    @Nullable
-    ByteBuffer filter(BatchView batch, AbortedTransactions aborted) {
+    @Override
+    public @Nullable ByteBuffer filter(BatchView batch, AbortedTransactions aborted) {
         if (batch.baseOffset() >= scope.end || batch.isControl()) {
             boolean obsolete = batch.baseOffset() < Math.min(scope.end, scope.markersEnd)
                     && !isNeededByProducerState.test(batch.baseOffset());

@@ -74,6 +74,58 @@ public final class LogCleaner {
         return done;
     }
 
+    /**
+     * Removes finished records from the logs that an unfinished one keeps too large, and returns the number of
+     * cleanings. Cheap if there are none.
+     */
+    public int removeFinished() {
+        int done = 0;
+        for (var directory : directories) {
+            for (var each : directory.openLogs().entrySet()) {
+                var log = each.getValue();
+                boolean may = log.shareRetention().excessBytes() > 0
+                        && log.corruption() == null
+                        && !directory.health().isOffline();
+                if (may && log.compaction().claim()) {
+                    try {
+                        done += removeFinished(directory, each.getKey(), log) ? 1 : 0;
+                    } catch (DiskException | CorruptLogException e) {
+                        failed(each.getKey(), log, e);
+                    } finally {
+                        log.compaction().unclaim();
+                    }
+                }
+            }
+        }
+        return done;
+    }
+
+    private boolean removeFinished(LogDirectory directory, PartitionId id, PartitionLog log) {
+        var claim = log.compaction().snapshot();
+        var segments = new FinishedSegments(log, claim, clock.nanos());
+        var range = segments.nextRange();
+        if (range.isEmpty()) {
+            return false;
+        }
+        var report = new CleanerTask(log, claim, range, limits, throttler, directory.space(), clock).removeFinished();
+        if (report.isProgress()) {
+            segments.onCleaned(range);
+            waiting.remove(directory);
+            LOG.info(
+                    "Removed finished records of partition {} from offset {} to {}: {} MiB to {} MiB",
+                    id,
+                    range.from(),
+                    range.end(),
+                    mib(report.bytesBefore()),
+                    mib(report.bytesAfter()));
+        } else if (report.end() == CleanerStats.Outcome.NO_SPACE) {
+            warnNoSpace(new LogToClean(directory, id, log, claim, range));
+        } else {
+            logResult(id, report, 0);
+        }
+        return report.isProgress();
+    }
+
     private @Nullable LogToClean claimDirtiest(Set<PartitionId> tried) {
         if (!throttler.acquire(0)) {
             return null;

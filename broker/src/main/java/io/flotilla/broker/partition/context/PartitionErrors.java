@@ -2,6 +2,7 @@ package io.flotilla.broker.partition.context;
 
 import io.flotilla.broker.isr.CommittedPartition;
 import io.flotilla.broker.isr.EpochEnd;
+import io.flotilla.broker.log.ShareRetention;
 import io.flotilla.broker.log.producer.SequenceCheckResult;
 import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.partition.replication.FollowerStream;
@@ -256,6 +257,17 @@ public final class PartitionErrors {
                         ErrorCode.KAFKA_STORAGE_ERROR,
                         "partition " + partition + " rejects writes because disk space is low: " + shortage)
                 .withRetryAfterMs(LONG_BACKOFF_MS);
+    }
+
+    /** Not retriable, so that a producer reports it at once instead of timing out. */
+    public FlotillaError full(long sizeBytes, ShareRetention retention) {
+        String remedy = retention.groups().isEmpty()
+                ? "delete records"
+                : "let share groups " + retention.groups() + " finish their records, purge the queue";
+        return notApplied(
+                ErrorCode.POLICY_VIOLATION,
+                "partition " + partition + " is full: it holds " + sizeBytes + " bytes, and partition.max.bytes is "
+                        + retention.bytesMax() + "; " + remedy + ", or raise the limit");
     }
 
     public FlotillaError corrupt(LogCorruption corruption) {

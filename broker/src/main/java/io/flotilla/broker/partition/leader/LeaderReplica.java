@@ -313,6 +313,10 @@ public final class LeaderReplica implements ReplicaRole {
         if (request.acks() == Acks.ALL && state.committed().belowMinIsr()) {
             return context.errors().notEnoughReplicas(state.committed());
         }
+        if (context.log().shareRetention().isFull()) {
+            return context.errors()
+                    .full(context.log().view().sizeBytes(), context.log().shareRetention());
+        }
         if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
                 && context.rejectedProducers().contains(unknown.producerId())) {
             return context.errors()
@@ -522,7 +526,12 @@ public final class LeaderReplica implements ReplicaRole {
             long start = log.retentionStartOffset(
                     state.highWatermark(), context.services().clock().expiryMs());
             RetentionPolicy policy = log.retention();
-            context.advanceLogStart(start, "retention.ms=" + policy.ms() + ", retention.bytes=" + policy.bytes());
+            List<String> groups = log.shareRetention().groups();
+            context.advanceLogStart(
+                    start,
+                    groups.isEmpty()
+                            ? "retention.ms=" + policy.ms() + ", retention.bytes=" + policy.bytes()
+                            : "finished by share groups " + groups);
             context.markDirty();
         }
     }

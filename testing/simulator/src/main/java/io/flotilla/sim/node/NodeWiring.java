@@ -200,6 +200,7 @@ public final class NodeWiring {
         new TaskThread(process).every(RETENTION_CHECK_NANOS, () -> {
             if (!stopping) {
                 made.registry().all().forEach(Partition::deleteOldSegments);
+                made.pollShareRetention();
                 producers.removeIdle(clock.expiryMs());
             }
         });
@@ -344,7 +345,7 @@ public final class NodeWiring {
         LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, clock);
         new TaskThread(process).every(CLEANING_NANOS, () -> {
             if (!stopping) {
-                node.cleaned(cleaner.cleanDirtyLogs());
+                node.cleaned(cleaner.cleanDirtyLogs() + cleaner.removeFinished());
             }
         });
     }

@@ -1,0 +1,43 @@
+package io.flotilla.broker.share;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.proto.internal.v1.FinishedShareOffsets;
+import io.flotilla.proto.internal.v1.ReadFinishedOffsets;
+import io.flotilla.proto.internal.v1.ShareHead;
+import io.flotilla.proto.internal.v1.ShareProgress;
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+
+/** Summarizes a stored share partition for retention. */
+final class FinishedOffsetsReader {
+
+    private FinishedOffsetsReader() {}
+
+    static FinishedShareOffsets read(@Nullable StoredSharePartition stored, ReadFinishedOffsets request) {
+        if (stored == null || stored.head == null) {
+            return FinishedShareOffsets.getDefaultInstance();
+        }
+        ShareHead head = stored.head;
+        ShareProgress progress = head.getProgress();
+        var result = FinishedShareOffsets.newBuilder()
+                .setEndOffset(progress.getNextOffset())
+                .setScannedEpoch(progress.hasScannedEpoch() ? progress.getScannedEpoch() : head.getLeaderEpoch())
+                .setLeaderEpoch(head.getLeaderEpoch());
+        long from = request.getFrom().getOffset();
+        for (var page : stored.pages.tailMap(from / SharePages.OFFSETS).entrySet()) {
+            long base = page.getKey() * SharePages.OFFSETS;
+            var bits = new BitSet();
+            SharePages.unfinishedOffsets(ShareGroupStore.parse(page.getValue()).getSharePage())
+                    .filter(offset -> offset >= from && offset < progress.getNextOffset())
+                    .forEach(offset -> bits.set((int) (offset - base)));
+            if (bits.isEmpty()) {
+                continue;
+            }
+            if (result.getPagesCount() >= request.getMaxPages()) {
+                return result.setEndOffset(base + bits.nextSetBit(0)).build();
+            }
+            result.addPagesBuilder().setBaseOffset(base).setBits(ByteString.copyFrom(bits.toByteArray()));
+        }
+        return result.build();
+    }
+}
