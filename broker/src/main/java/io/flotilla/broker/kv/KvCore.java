@@ -1,6 +1,5 @@
 package io.flotilla.broker.kv;
 
-import com.google.common.hash.Hashing;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.flotilla.model.error.ErrorCode;
@@ -29,6 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -154,11 +154,12 @@ public final class KvCore {
 
     /** @param content the fields that all attempts of a request have in common */
     private long digest(Message content) {
-        return storesDigests.getAsBoolean()
-                ? Hashing.farmHashFingerprint64()
-                        .hashBytes(content.toByteArray())
-                        .asLong()
-                : 0;
+        if (!storesDigests.getAsBoolean()) {
+            return 0;
+        }
+        var crc = new CRC32C();
+        crc.update(content.toByteArray());
+        return ((long) content.getSerializedSize() << Integer.SIZE) | crc.getValue();
     }
 
     /** Throws a FlotillaException if a request with other content has used the id. */

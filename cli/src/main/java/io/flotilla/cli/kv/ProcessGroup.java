@@ -1,5 +1,6 @@
 package io.flotilla.cli.kv;
 
+import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -60,9 +61,10 @@ final class ProcessGroup {
 
     /** Sends SIGTERM, and SIGKILL after the grace period. Returns once no process of the command runs. */
     void stop(Duration grace) throws IOException, InterruptedException {
-        long killNanos = System.nanoTime() + grace.toNanos();
+        var clock = new SystemClock();
+        long killNanos = clock.nanos() + grace.toNanos();
         running().forEach(ProcessHandle::destroy);
-        while (!running().isEmpty() && System.nanoTime() - killNanos < 0) {
+        while (!running().isEmpty() && clock.nanos() - killNanos < 0) {
             Thread.sleep(POLL_MS);
         }
         watchdog.getOutputStream().close();
