@@ -8,6 +8,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
+import io.flotilla.model.record.TransactionMarker;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +46,17 @@ class FullPartitionTest {
         leader.partition.deleteOldSegments();
 
         assertThat(leader.settle().status().logStart()).isZero();
+    }
+
+    @Test
+    void acceptsTransactionMarkers() {
+        configure(Map.of("partition.max.bytes", "10"));
+        leader.produce(Acks.ALL, 1).get();
+
+        leader.writeMarker(new TransactionMarker(7, 0, false, 0, 0, 1, TransactionMarker.NO_OFFSET))
+                .get();
+
+        assertThat(leader.log().logEnd()).isEqualTo(2);
     }
 
     private void configure(Map<String, String> configs) {
