@@ -12,7 +12,9 @@ import io.flotilla.client.ConfigResource;
 import io.flotilla.client.ConsumerGroupListings;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.ShareGroupListings;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.security.QuotaKey;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -160,11 +162,34 @@ public final class ConfigsCommand implements Callable<Integer> {
         List<OperationResult<ConfigResource>> results =
                 validateOnly ? admin.validateConfigs(changes) : admin.alterConfigs(changes);
         results.forEach(OperationResult::orThrow);
+        added().stream()
+                .filter(pair -> pair.getKey().equals("errors.deadletterqueue.topic.name")
+                        && !pair.getValue().isEmpty())
+                .forEach(pair -> checkDeadLetterTopic(admin, pair.getValue()));
         spec.commandLine()
                 .getOut()
                 .println((validateOnly ? "validated the change to the" : "changed") + " configs of " + resource);
         spec.commandLine().getOut().flush();
         return 0;
+    }
+
+    /** Only warns, since the topic may be created or opted in later. */
+    private void checkDeadLetterTopic(Admin admin, String topic) {
+        String optIn = "errors.deadletterqueue.group.enable";
+        boolean unusable;
+        try {
+            unusable = admin.describeConfigs(ConfigResource.topic(topic)).stream()
+                    .noneMatch(
+                            entry -> entry.key().equals(optIn) && entry.value().equals("true"));
+        } catch (FlotillaException e) {
+            unusable = e.error().code() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+        }
+        if (unusable) {
+            spec.commandLine()
+                    .getErr()
+                    .println("warning: failed records stay unfinished until topic '" + topic + "' exists, and has "
+                            + optIn + "=true");
+        }
     }
 
     private List<ConfigChange> changes() throws CommandFailure {

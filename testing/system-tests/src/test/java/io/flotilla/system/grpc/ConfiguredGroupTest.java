@@ -98,6 +98,8 @@ class ConfiguredGroupTest {
     @Test
     void recordIsDeadLetteredAtTheServersDeliveryLimitToATopicThatOptedIn() {
         CLUSTER.createTopic("jobs", 1);
+        assertThat(configs(0, "groups --entity-name jobs --alter --add-config errors.deadletterqueue.topic.name=faild"))
+                .contains("until topic 'faild' exists");
         CLUSTER.createTopic("failed", 1);
         configs(0, "topics --entity-name failed --alter --add-config errors.deadletterqueue.group.enable=TRUE");
         alter("jobs", "errors.deadletterqueue.topic.name=failed");
