@@ -401,6 +401,91 @@ paths:
           description: Repeat the request until next_offset reaches the first end_offset.
           content: {application/json: {schema: {$ref: "#/components/schemas/RedriveResponse"}}}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/queues:
+    get:
+      operationId: listQueues
+      summary: List queues
+      responses:
+        "200":
+          description: Ordered by name.
+          content: {application/json: {schema: {$ref: "#/components/schemas/QueueList"}}}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: createQueue
+      summary: Create a queue, with topic configs and share.* group configs
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/NewTopic"}}}
+      responses:
+        "200":
+          description: The queue exists with these settings. Safe to repeat.
+          content: {application/json: {schema: {$ref: "#/components/schemas/CreatedQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    get:
+      operationId: describeQueue
+      summary: Describe a queue
+      responses:
+        "200":
+          description: Its settings and counts.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Queue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: deleteQueue
+      summary: Delete a queue with its jobs, dead letters and configs
+      responses:
+        "200":
+          description: No part of the queue is left. Safe to repeat.
+          content: {application/json: {schema: {$ref: "#/components/schemas/DeletedQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}/alter:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: alterQueue
+      summary: Change the configs of a queue, or add partitions
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/QueueChanges"}}}
+      responses:
+        "200":
+          description: All changes were applied.
+          content: {application/json: {schema: {$ref: "#/components/schemas/AlteredQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}/purge:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: purgeQueue
+      summary: Remove all unfinished jobs, or all dead letters
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/QueuePurge"}}}
+      responses:
+        "200":
+          description: How many were removed.
+          content: {application/json: {schema: {$ref: "#/components/schemas/PurgedQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}/redrive:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: redriveQueue
+      summary: Move the dead letters back into the queue
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/QueueRedrive"}}}
+      responses:
+        "200":
+          description: Until it is done, repeat the request with these end_offsets.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RedrivenQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/transactional-ids:
     get:
       operationId: listTransactions
@@ -741,9 +826,8 @@ components:
     ReceiveRequest:
       type: object
       additionalProperties: false
-      required: [topics]
       properties:
-        topics: {type: array, items: {type: string}, description: 1 to 16. They are tried in this order.}
+        topics: {type: array, items: {type: string}, description: At most 16. They are tried in this order. By default the topic with the name of the group.}
         max_records: {type: integer, description: 1 by default and at most 1000.}
         wait_ms: {type: integer, description: How long to wait for a record; 0 by default and at most 20 s.}
         lock_ms: {type: integer, description: By default share.record.lock.duration.ms; at most 12 hours.}
@@ -1110,6 +1194,7 @@ components:
         members: {type: array, items: {$ref: "#/components/schemas/ShareGroupMember"}, description: Only Kafka's share consumers.}
         partitions: {type: array, items: {$ref: "#/components/schemas/SharePartition"}}
         dead_letter_topic: {type: string, description: Empty for none. Absent without DESCRIBE_CONFIGS on the group.}
+        warnings: {type: array, items: {type: string}}
     ShareGroupMember:
       type: object
       required: [member_id, client_id, host, topics]
@@ -1134,6 +1219,7 @@ components:
         dead_lettered: {type: integer, format: int64}
         dropped: {type: integer, format: int64, description: Failed while there was no dead-letter topic.}
         lost: {type: integer, format: int64, description: Deleted before they were finished.}
+        purged: {type: integer, format: int64}
     RedriveRequest:
       type: object
       required: [topic]
@@ -1153,6 +1239,71 @@ components:
         reopened: {type: integer, description: The records that will be delivered again.}
         skipped: {type: integer}
         gone_offsets: {type: array, items: {type: integer, format: int64}, description: Dead letters whose source record has been deleted.}
+    QueueList:
+      type: object
+      required: [queues]
+      properties:
+        queues: {type: array, items: {$ref: "#/components/schemas/ListedQueue"}}
+    ListedQueue:
+      type: object
+      required: [name, partitions]
+      properties:
+        name: {type: string}
+        partitions: {type: integer}
+    Queue:
+      type: object
+      required: [name, partitions, replication_factor, configs, locked, waiting, dead_lettering, share_partitions]
+      properties:
+        name: {type: string}
+        partitions: {type: integer}
+        replication_factor: {type: integer}
+        configs: {type: object, additionalProperties: {type: string}}
+        depth: {type: integer, format: int64, description: The unfinished jobs. Absent if a leader did not respond.}
+        oldest_age_ms: {type: integer, format: int64}
+        locked: {type: integer, format: int64}
+        waiting: {type: integer, format: int64}
+        dead_lettering: {type: integer, format: int64}
+        dead_letters: {type: integer, format: int64, description: Neither redriven nor purged.}
+        share_partitions: {type: array, items: {$ref: "#/components/schemas/SharePartition"}}
+        warnings: {type: array, items: {type: string}}
+    CreatedQueue:
+      type: object
+      required: [created]
+      properties:
+        created: {type: boolean, description: False if it existed.}
+    DeletedQueue:
+      type: object
+      required: [deleted]
+      properties:
+        deleted: {type: boolean, description: False if no part of it existed.}
+    QueueChanges:
+      type: object
+      properties:
+        changes: {type: array, items: {$ref: "#/components/schemas/ConfigChange"}}
+        partitions: {type: integer, description: The new total.}
+    AlteredQueue:
+      type: object
+      properties: {}
+    QueuePurge:
+      type: object
+      properties:
+        dead_letters: {type: boolean, description: Instead of the jobs.}
+    PurgedQueue:
+      type: object
+      required: [purged]
+      properties:
+        purged: {type: integer, format: int64}
+    QueueRedrive:
+      type: object
+      properties:
+        end_offsets: {type: array, items: {type: integer, format: int64}}
+    RedrivenQueue:
+      type: object
+      required: [redriven, done, end_offsets]
+      properties:
+        redriven: {type: integer, format: int64}
+        done: {type: boolean}
+        end_offsets: {type: array, items: {type: integer, format: int64}}
     TransactionList:
       type: object
       properties:

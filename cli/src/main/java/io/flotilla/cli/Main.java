@@ -10,6 +10,7 @@ import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.console.ConsoleConsumerCommand;
 import io.flotilla.cli.console.ConsoleProducerCommand;
 import io.flotilla.cli.group.ConsumerGroupsCommand;
+import io.flotilla.cli.group.QueuesCommand;
 import io.flotilla.cli.group.ShareGroupsCommand;
 import io.flotilla.cli.kv.KvCommand;
 import io.flotilla.cli.node.BackupCommand;
@@ -51,6 +52,7 @@ import picocli.CommandLine.HelpCommand;
             ConsoleProducerCommand.class,
             ConsoleConsumerCommand.class,
             ConsumerGroupsCommand.class,
+            QueuesCommand.class,
             ShareGroupsCommand.class,
             TransactionsCommand.class,
             KvCommand.class,

@@ -61,6 +61,7 @@ public final class Admin implements AutoCloseable {
     private final QuorumAdmin quorum;
     private final GroupAdmin groups;
     private final ShareGroupAdmin shareGroups;
+    private final QueueAdmin queues;
     private final LogDirAdmin logDirs;
     private final SecurityAdmin security;
     /** The highest metadata revision produced by this client's changes; its reads wait for it. */
@@ -84,6 +85,7 @@ public final class Admin implements AutoCloseable {
         this.quorum = new QuorumAdmin(new QuorumCalls(calls), ClientWiring.clock());
         this.groups = new GroupAdmin(new GroupCalls(calls));
         this.shareGroups = new ShareGroupAdmin(calls);
+        this.queues = new QueueAdmin(calls);
         this.logDirs = new LogDirAdmin(calls);
         this.security = new SecurityAdmin(calls);
         this.metadata = engine.metadata(random);
@@ -388,6 +390,11 @@ public final class Admin implements AutoCloseable {
                 .addAllTopics(List.of(topics))
                 .setMinRevision(revision.get())
                 .build());
+    }
+
+    /** Returns the queue operations. */
+    public QueueAdmin queues() {
+        return queues;
     }
 
     /** Returns the share group operations. */

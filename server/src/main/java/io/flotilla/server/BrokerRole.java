@@ -267,6 +267,7 @@ final class BrokerRole implements AutoCloseable {
                 services.transact,
                 services.consume,
                 services.queues,
+                services.queueAdmin,
                 services.shares.admin,
                 services.transactions,
                 services.transactionAdmin,

@@ -38,9 +38,11 @@ import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
+import io.flotilla.gateway.queue.QueueAdminApi;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.gateway.rpc.GrpcTransports;
 import io.flotilla.gateway.rpc.KvServices;
+import io.flotilla.gateway.rpc.QueuesService;
 import io.flotilla.gateway.rpc.StreamService;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
@@ -71,6 +73,7 @@ final class BrokerServices {
     final ConsumeApi consume;
     final ShareEngine shares;
     final QueueApi queues;
+    final QueueAdminApi queueAdmin;
     final InternalTopicCreator kvTopic;
     final KvApi kv;
     final List<ServerServiceDefinition> client;
@@ -118,6 +121,7 @@ final class BrokerServices {
         this.admin = adminApi(base, controller);
         this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
 
+        this.queueAdmin = new QueueAdminApi(gateway, admin, shares.admin, queues, publish);
         this.kvTopic = kvEngine.topicCreator(controller, revisions);
         this.kv = new KvApi(gateway, kvEngine.router, base.security.authorizer());
         this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
@@ -183,6 +187,7 @@ final class BrokerServices {
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
                 KvServices.forClients(kv, consume, CLIENT, base.clock),
+                QueuesService.definition(queueAdmin, CLIENT, base.clock),
                 ShareServices.forClients(shares.admin, CLIENT, base.clock),
                 TransactionServices.forClients(transactions, transactionAdmin, CLIENT, base.clock));
     }

@@ -91,6 +91,16 @@ public final class TopicResolver {
         return topic.thenCompose(found -> resolve(found.name(), id.partition(), operation, caller));
     }
 
+    /** An image with every change that was committed before this call. Fails if no controller responds. */
+    public CompletableFuture<MetadataImage> latestImage(CallContext caller) {
+        return controllerRevision.get().thenCompose(revision -> {
+            if (revision < 0) {
+                throw error(ErrorCode.LEADER_NOT_AVAILABLE, "this broker cannot reach the controller; retry later");
+            }
+            return awaitRevision.apply(Math.max(1, revision), caller);
+        });
+    }
+
     /** Throws if the caller may not use the topic. */
     public void authorize(String name, AclOperation operation, CallContext caller) {
         authorizer.require(caller, operation, Resource.topic(name));

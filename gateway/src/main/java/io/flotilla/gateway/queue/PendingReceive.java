@@ -139,7 +139,7 @@ final class PendingReceive {
         // Hashed: the numbers of a consumer's calls can have a period, which would select the same leader every time.
         rotation = (number * 0x9E3779B9) >>> Short.SIZE;
         loopHash = number;
-        var topics = request.getTopicsList().stream()
+        var topics = QueueApi.topics(request).stream()
                 .map(topic -> context.topics().resolve(topic, 0, AclOperation.READ, caller))
                 .toList();
         then(CompletableFutures.allAsList(topics), resolved -> startRound(OptionalInt.empty()), this::fail);
@@ -156,7 +156,7 @@ final class PendingReceive {
         empty.clear();
         untried.clear();
         long nowNanos = context.clock().nanos();
-        for (String topic : new LinkedHashSet<>(request.getTopicsList())) {
+        for (String topic : new LinkedHashSet<>(QueueApi.topics(request))) {
             List<Target> leaders = leaders(topic);
             Collections.rotate(leaders, -Math.floorMod(rotation, leaders.size()));
             ranking.sort(leaders, Target::broker, nowNanos);

@@ -79,7 +79,7 @@ public final class QueueApi {
     public CompletableFuture<ReceiveResponse> receive(ReceiveRequest request, CallContext caller) {
         check(request, caller);
         long bytes = (long) CALL_BYTES + request.getSerializedSize();
-        for (String name : request.getTopicsList()) {
+        for (String name : topics(request)) {
             int partitions = context.image()
                     .get()
                     .topics()
@@ -107,6 +107,11 @@ public final class QueueApi {
                         caller,
                         () -> checkGroup(request.getGroup(), caller))
                 .start(calls.getAndIncrement());
+    }
+
+    /** A queue's topic has the name of its group, so a worker need not name it. */
+    public static List<String> topics(ReceiveRequest request) {
+        return request.getTopicsCount() == 0 ? List.of(request.getGroup()) : request.getTopicsList();
     }
 
     /** Throws if the request is invalid, or the caller may not use its group. */

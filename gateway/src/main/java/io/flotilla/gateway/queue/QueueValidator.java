@@ -27,7 +27,7 @@ final class QueueValidator {
 
     static void check(ReceiveRequest request) {
         checkGroup(request.getGroup());
-        checkRange("the number of topics", request.getTopicsCount(), 1, TOPICS_MAX);
+        checkRange("the number of topics", QueueApi.topics(request).size(), 1, TOPICS_MAX);
         checkRange("max_records", request.getMaxRecords(), 0, RECORDS_MAX);
         checkRange("wait_ms", request.getWaitMs(), 0, WAIT_MS_MAX);
         checkRange("lock_ms", request.getLockMs(), 0, ShareGroupConfig.LOCK_MS_MAX);

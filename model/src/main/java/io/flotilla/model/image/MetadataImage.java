@@ -245,6 +245,12 @@ public record MetadataImage(
 
     /** The group's settings with defaults filled in. */
     public ShareGroupConfig shareGroupConfig(String group) {
+        if (topics.named(group).filter(Queues::isDeadLetterTopic).isPresent()) {
+            // A delivery limit, or the cluster's default TTL, would drop a queue's dead letters.
+            return ShareGroupConfig.of(groupConfigs
+                    .getOrDefault(group, TreePMap.empty())
+                    .plus(GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT.key(), Integer.toString(Integer.MAX_VALUE)));
+        }
         Map<String, String> configs = brokerConfigs.groupDefaults().plusAll(groupOverrides(group));
         return configs.isEmpty() ? ShareGroupConfig.DEFAULT : ShareGroupConfig.of(configs);
     }

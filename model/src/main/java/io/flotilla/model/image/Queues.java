@@ -16,6 +16,11 @@ public final class Queues {
                 && retainingGroups(topic.configs()).contains(topic.name());
     }
 
+    public static boolean isDeadLetterTopic(TopicImage topic) {
+        return topic.name().endsWith(DEAD_LETTER_SUFFIX)
+                && retainingGroups(topic.configs()).contains(topic.name());
+    }
+
     /** The name of a queue's dead-letter topic, and of the share group that it is retained for. */
     public static String deadLetters(String queue) {
         return queue + DEAD_LETTER_SUFFIX;

@@ -12,6 +12,7 @@ import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
+import io.flotilla.gateway.queue.QueueAdminApi;
 import io.flotilla.gateway.queue.QueueApi;
 
 /** The parts of a running broker that the HTTP API calls. */
@@ -20,6 +21,7 @@ public record Backend(
         TransactApi transact,
         ConsumeApi consume,
         QueueApi queues,
+        QueueAdminApi queueAdmin,
         ShareAdminApi shares,
         TransactionApi transactions,
         TransactionAdminApi transactionAdmin,

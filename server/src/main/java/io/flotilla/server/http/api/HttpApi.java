@@ -60,7 +60,7 @@ public final class HttpApi {
     }
 
     public List<Route> routes() {
-        return Stream.of(dataRoutes(), topicRoutes(), groupRoutes(), clusterRoutes())
+        return Stream.of(dataRoutes(), topicRoutes(), groupRoutes(), queueRoutes(), clusterRoutes())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -107,6 +107,17 @@ public final class HttpApi {
                 route("GET", "/v1/share-groups", List.of(), GroupRoutes::listShareGroups),
                 route("GET", "/v1/share-groups/{group}", List.of(), GroupRoutes::describeShareGroup),
                 route("POST", "/v1/share-groups/{group}/redrive", List.of(), GroupRoutes::redrive));
+    }
+
+    private List<Route> queueRoutes() {
+        return List.of(
+                route("GET", "/v1/queues", List.of(), QueueAdminRoutes::list),
+                route("POST", "/v1/queues", List.of(), QueueAdminRoutes::create),
+                route("GET", "/v1/queues/{queue}", List.of(), QueueAdminRoutes::describe),
+                route("DELETE", "/v1/queues/{queue}", List.of(), QueueAdminRoutes::delete),
+                route("POST", "/v1/queues/{queue}/alter", List.of(), QueueAdminRoutes::alter),
+                route("POST", "/v1/queues/{queue}/purge", List.of(), QueueAdminRoutes::purge),
+                route("POST", "/v1/queues/{queue}/redrive", List.of(), QueueAdminRoutes::redrive));
     }
 
     private List<Route> clusterRoutes() {

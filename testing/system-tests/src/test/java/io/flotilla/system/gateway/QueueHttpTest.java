@@ -75,6 +75,25 @@ class QueueHttpTest {
     }
 
     @Test
+    void queueIsAdministeredAndItsWorkerNamesNoTopic() throws Exception {
+        String queue = "/v1/queues/mail";
+        assertThat(post(200, "/v1/queues", "{'name':'mail'}").get("created").asBoolean())
+                .isTrue();
+        post(409, "/v1/queues", "{'name':'mail','partitions':7}");
+        post(200, queue + "/alter", "{'changes':[{'key':'share.ordering','value':'key'}]}");
+        post(200, "/v1/topics/mail.dlq/records", "{'records':[{'value':'v'}]}");
+        assertThat(send(200, "GET", "/v1/queues", "").findValuesAsText("name")).containsExactly("mail");
+        assertThat(send(200, "GET", queue, "").get("dead_letters").asInt()).isEqualTo(1);
+        assertThat(post(200, queue + "/redrive", "{}").get("redriven").asInt()).isEqualTo(1);
+        assertThat(post(200, "/v1/groups/mail/receive", "{'wait_ms':20000}").findValuesAsText("value"))
+                .containsExactly("v");
+        post(400, queue + "/purge", "{'dead_leters':true}");
+        assertThat(post(200, queue + "/purge", "{}").get("purged").asInt()).isEqualTo(1);
+        assertThat(send(200, "DELETE", queue, "").get("deleted").asBoolean()).isTrue();
+        send(404, "GET", queue, "");
+    }
+
+    @Test
     void recordAboveTheDefaultGrpcLimitIsStreamed() throws Exception {
         CLUSTER.createTopic(new NewTopic("large", 1, 1).withConfigs(Map.of("max.message.bytes", "8000000")));
         post(200, "/v1/topics/large/records", "{'records':[{'value':'" + "x".repeat(5_000_000) + "'}]}");
@@ -146,19 +165,23 @@ class QueueHttpTest {
     }
 
     private static JsonNode post(int status, String path, String singleQuoted) throws Exception {
+        return send(status, "POST", path, singleQuoted);
+    }
+
+    private static JsonNode send(int status, String method, String path, String singleQuoted) throws Exception {
         String body = singleQuoted.replace('\'', '"');
         URI uri = URI.create("http://" + CLUSTER.httpAddress(1) + path);
-        if (status == 200) {
+        if (status == 200 && !body.isEmpty()) {
             spec.checkRequest(uri.getPath(), JSON.readTree(body));
         }
         HttpResponse<String> response = CLIENT.send(
                 HttpRequest.newBuilder(uri)
-                        .POST(HttpRequest.BodyPublishers.ofString(body))
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
                         .build(),
                 HttpResponse.BodyHandlers.ofString());
         assertThat(response.statusCode()).as(response::body).isEqualTo(status);
         JsonNode json = JSON.readTree(response.body());
-        spec.checkResponse("POST", uri.getPath(), status, json);
+        spec.checkResponse(method, uri.getPath(), status, json);
         return json;
     }
 }

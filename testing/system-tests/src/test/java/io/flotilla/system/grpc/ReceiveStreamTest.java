@@ -27,6 +27,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.BlockingClientCall;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -205,8 +206,8 @@ class ReceiveStreamTest {
 
         assertThatThrownBy(open(subscription("invalid").setPrefetch(10_001))::read)
                 .hasMessageContaining("prefetch is 10001; use 1 to 10000");
-        assertThatThrownBy(open(subscription("invalid").clearTopics())::read)
-                .hasMessageContaining("the number of topics is 0; use 1 to 16");
+        assertThatThrownBy(open(subscription("invalid").addAllTopics(Collections.nCopies(16, "t")))::read)
+                .hasMessageContaining("the number of topics is 17; use 1 to 16");
         assertThatThrownBy(open(subscription("absent"))::read).hasMessageContaining("'absent' does not exist");
         assertThatThrownBy(open(subscription("invalid").setMaxMessageBytes(1_024))::read)
                 .hasMessageContaining("raise max_message_bytes");

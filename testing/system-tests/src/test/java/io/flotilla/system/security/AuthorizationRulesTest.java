@@ -10,6 +10,8 @@ import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.proto.v1.CreateQueueRequest;
+import io.flotilla.proto.v1.QueuesServiceGrpc;
 import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.server.config.HttpApiConfig;
@@ -94,6 +96,14 @@ class AuthorizationRulesTest {
             group.DESCRIBE: ShareGroupsService/DescribeShareGroup
             group.READ topic.READ: ShareGroupsService/ResetShareGroupOffsets, ShareGroupsService/Redrive
             group.DELETE topic.READ: ShareGroupsService/DeleteShareGroupOffsets
+            jobs.CREATE dlq.CREATE jobs.READ dlq.WRITE workers.READ redrivers.READ workers.ALTER_CONFIGS: \
+            QueuesService/CreateQueue
+            jobs.DELETE dlq.DELETE workers.DELETE redrivers.DELETE workers.ALTER_CONFIGS: QueuesService/DeleteQueue
+            listed.DESCRIBE shows=listed: QueuesService/ListQueues
+            jobs.DESCRIBE workers.DESCRIBE: QueuesService/DescribeQueue
+            jobs.ALTER: QueuesService/AlterQueue
+            jobs.READ workers.READ: QueuesService/PurgeQueue
+            jobs.WRITE dlq.READ redrivers.READ: QueuesService/RedriveQueue
             id.WRITE: TransactionService/InitTransactions, TransactionService/EndTransaction
             id.WRITE topic.WRITE: StreamService/Transact, LogService/Produce transactional
             id.WRITE group.READ topic.READ: GroupsService/CommitOffsets transactional
@@ -169,6 +179,14 @@ class AuthorizationRulesTest {
             group.DESCRIBE: GET /v1/share-groups/{group}
             group.READ topic.READ: POST /v1/share-groups/{group}/redrive
             cluster.DESCRIBE shows=subject-share: GET /v1/share-groups
+            jobs.CREATE dlq.CREATE jobs.READ dlq.WRITE workers.READ redrivers.READ workers.ALTER_CONFIGS: \
+            POST /v1/queues
+            jobs.DELETE dlq.DELETE workers.DELETE redrivers.DELETE workers.ALTER_CONFIGS: DELETE /v1/queues/{queue}
+            listed.DESCRIBE shows=listed: GET /v1/queues
+            jobs.DESCRIBE workers.DESCRIBE: GET /v1/queues/{queue}
+            jobs.ALTER: POST /v1/queues/{queue}/alter
+            jobs.READ workers.READ: POST /v1/queues/{queue}/purge
+            jobs.WRITE dlq.READ redrivers.READ: POST /v1/queues/{queue}/redrive
             id.DESCRIBE shows=subject: GET /v1/transactional-ids
             id.DESCRIBE: GET /v1/transactional-ids/{id}
             id.WRITE: POST /v1/transactional-ids/{id}/abort
@@ -221,6 +239,11 @@ class AuthorizationRulesTest {
             Resource resource = switch (need.substring(0, need.indexOf('.'))) {
                 case "topic" -> Resource.topic(NAME);
                 case "group" -> Resource.group(group);
+                case "jobs" -> Resource.topic("chores");
+                case "dlq" -> Resource.topic("chores.dlq");
+                case "workers" -> Resource.group("chores");
+                case "redrivers" -> Resource.group("chores.dlq");
+                case "listed" -> Resource.topic("listed");
                 case "key" -> Resource.key(NAME);
                 case "id" -> Resource.transactionalId(NAME);
                 default -> Resource.CLUSTER;
@@ -257,6 +280,10 @@ class AuthorizationRulesTest {
             var reset = ShareGroupsServiceGrpc.getResetShareGroupOffsetsMethod();
             GrpcSamples.first(
                     channel, reset, new GrpcSamples(NAME, NAME + "-share", CLUSTER.raft()).request(reset, ""));
+            GrpcSamples.first(
+                    channel,
+                    QueuesServiceGrpc.getCreateQueueMethod(),
+                    CreateQueueRequest.newBuilder().setName("listed").build());
             // Transact waits until the coordinator has loaded.
             var transact = StreamServiceGrpc.getTransactMethod();
             GrpcSamples.first(channel, transact, new GrpcSamples(NAME, NAME, CLUSTER.raft()).request(transact, ""));
@@ -371,6 +398,7 @@ class AuthorizationRulesTest {
         String[] request = route.split(" ", 2);
         String path = request[1]
                 .replace("{topic}", NAME)
+                .replace("{queue}", "chores")
                 .replace("{id}", NAME)
                 .replace("{group}", group)
                 .replace("{file}", "main.js")
@@ -383,6 +411,8 @@ class AuthorizationRulesTest {
             case "POST /v1/topics/{topic}/partitions" -> "{'count':1}";
             case "POST /v1/topics/{topic}/configs" -> "{'changes':[{'key':'retention.ms'}]}";
             case "POST /v1/share-groups/{group}/redrive" -> "{'topic':'subject'}";
+            case "POST /v1/queues" -> "{'name':'chores'}";
+            case "POST /v1/queues/{queue}/alter" -> "{'partitions':1}";
             case "PUT /v1/kv/entry" -> "{'value':'v'}";
             case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
             case "POST /v1/groups/{group}/receive" -> "{'topics':['subject']}";
@@ -397,6 +427,7 @@ class AuthorizationRulesTest {
                                 "INVALID_PARTITIONS",
                                 "GROUP_ID_NOT_FOUND",
                                 "COORDINATOR_LOAD_IN_PROGRESS",
+                                "there is no queue",
                                 "the receipt is malformed",
                                 "key 'subject' does not exist")
                         .anyMatch(response.body()::contains);

@@ -48,6 +48,12 @@ final class GrpcSamples {
                     "AlterConfigs group",
                     "alterations { resource { type: CONFIG_RESOURCE_TYPE_GROUP name: '$group' }"
                             + " changes { key: 'share.ordering' } } validate_only: true"),
+            entry("CreateQueue", "name: 'chores'"),
+            entry("DescribeQueue", "name: 'chores'"),
+            entry("AlterQueue", "name: 'chores' partitions: 1"),
+            entry("PurgeQueue", "name: 'chores'"),
+            entry("RedriveQueue", "name: 'chores'"),
+            entry("DeleteQueue", "name: 'chores'"),
             entry("Rebalance", "drain_broker_ids: 99"),
             entry("UnregisterBroker", "broker_id: 99"),
             entry("UpdateFeatures", "level: 8 validate_only: true"),

@@ -1,0 +1,211 @@
+package io.flotilla.cli.group;
+
+import io.flotilla.cli.common.ClusterOptions;
+import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.OutputOptions;
+import io.flotilla.cli.common.Progress;
+import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.QueueAdmin;
+import io.flotilla.client.QueueDescription;
+import io.flotilla.model.error.FlotillaException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Administers queues. */
+@Command(
+        name = "queues",
+        description = {
+            "Create, list, describe, alter, purge, redrive or delete work queues.",
+            "Queue NAME is the topic NAME, the share group NAME and the dead-letter topic NAME.dlq."
+        },
+        mixinStandardHelpOptions = true)
+public final class QueuesCommand implements Callable<Integer> {
+    private static final double MS_PER_SECOND = 1e3;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
+    @Mixin
+    private ClusterOptions cluster = new ClusterOptions();
+
+    @Mixin
+    private OutputOptions output = new OutputOptions();
+
+    @ArgGroup(multiplicity = "1")
+    private Action action = new Action();
+
+    static final class Action {
+        @Option(names = "--create", description = "create a queue, unless it exists with the given settings")
+        private boolean create;
+
+        @Option(names = "--list", description = "list all queues")
+        private boolean list;
+
+        @Option(
+                names = "--describe",
+                description = "count the unfinished jobs (DEPTH) and dead letters of --queue, or of all queues")
+        private boolean describe;
+
+        @Option(names = "--alter", description = "change configs, or add partitions")
+        private boolean alter;
+
+        @Option(names = "--purge", description = "remove all unfinished jobs, even locked ones")
+        private boolean purge;
+
+        @Option(names = "--redrive", description = "move the dead letters back into the queue")
+        private boolean redrive;
+
+        @Option(names = "--delete", description = "delete a queue with its jobs, dead letters and configs")
+        private boolean delete;
+    }
+
+    @Option(names = "--queue", paramLabel = "NAME", description = "queue name")
+    private String queue = "";
+
+    @Option(names = "--partitions", paramLabel = "N", description = "with --create or --alter: the partition count")
+    private int partitions;
+
+    @Option(names = "--replication-factor", paramLabel = "N", description = "with --create: replicas per partition")
+    private int replicationFactor;
+
+    @Option(
+            names = "--config",
+            paramLabel = "KEY=VALUE",
+            description = "with --create or --alter: a topic config or a share.* group config; repeatable")
+    private Map<String, String> configs = new TreeMap<>();
+
+    @Option(
+            names = "--delete-config",
+            paramLabel = "KEY",
+            description = "with --alter: restore a config's default; repeatable")
+    private List<String> deletedConfigs = List.of();
+
+    @Option(names = "--dead-letters", description = "with --purge: remove the dead letters instead of the jobs")
+    private boolean deadLetters;
+
+    @Option(names = "--if-exists", description = "with --delete: succeed if there is no such queue")
+    private boolean ifExists;
+
+    @Option(names = "--verbose", description = "with --describe: also print the settings")
+    private boolean verbose;
+
+    private boolean failed;
+
+    @Override
+    public Integer call() throws Exception {
+        checkUsage();
+        RowsReport report;
+        try (Admin admin = new Admin(cluster.config(Map.of()));
+                Progress unused = new Progress(spec.commandLine().getErr()::println, "waiting for the cluster")) {
+            report = run(admin.queues());
+        }
+        output.print(spec.commandLine().getOut(), report::table, report::json);
+        return failed ? 1 : 0;
+    }
+
+    private void checkUsage() {
+        require(action.list || action.describe || !queue.isEmpty(), "specify --queue");
+        require(!action.list || !given("--queue"), "--list does not accept --queue");
+        require(
+                action.create || action.alter || !(given("--partitions") || given("--config")),
+                "--partitions and --config require --create or --alter");
+        require(action.create || !given("--replication-factor"), "--replication-factor requires --create");
+        require(action.alter || deletedConfigs.isEmpty(), "--delete-config requires --alter");
+        require(action.purge || !deadLetters, "--dead-letters requires --purge");
+        require(action.delete || !ifExists, "--if-exists requires --delete");
+        require(action.describe || !verbose, "--verbose requires --describe");
+        require(partitions > 0 || !given("--partitions"), "--partitions is " + partitions + "; use at least 1");
+        require(
+                replicationFactor > 0 || !given("--replication-factor"),
+                "--replication-factor is " + replicationFactor + "; use at least 1");
+        require(
+                !action.alter || partitions > 0 || !configs.isEmpty() || !deletedConfigs.isEmpty(),
+                "--alter needs --config, --delete-config or --partitions");
+    }
+
+    private boolean given(String option) {
+        return spec.commandLine().getParseResult().hasMatchedOption(option);
+    }
+
+    private void require(boolean holds, String message) {
+        if (!holds) {
+            throw new ParameterException(spec.commandLine(), message);
+        }
+    }
+
+    private RowsReport run(QueueAdmin queues) throws CommandFailure {
+        if (action.list) {
+            var report = new RowsReport("queue");
+            queues.listQueues().forEach(report::row);
+            return report;
+        } else if (action.describe) {
+            return describe(queues);
+        } else if (action.create) {
+            return result(
+                    "result", queues.createQueue(queue, partitions, replicationFactor, configs) ? "created" : "exists");
+        } else if (action.alter) {
+            List<ConfigChange> changes = new ArrayList<>();
+            configs.forEach((key, value) -> changes.add(ConfigChange.set(key, value)));
+            deletedConfigs.forEach(key -> changes.add(ConfigChange.delete(key)));
+            queues.alterQueue(queue, partitions, changes);
+            return result("result", "altered");
+        } else if (action.purge) {
+            return result("purged", deadLetters ? queues.purgeDeadLetters(queue) : queues.purgeQueue(queue));
+        } else if (action.redrive) {
+            return result("redriven", queues.redriveQueue(queue));
+        }
+        boolean deleted = queues.deleteQueue(queue);
+        if (!deleted && !ifExists) {
+            throw new CommandFailure("there is no queue '" + queue + "'; see --list, or add --if-exists");
+        }
+        return result("result", deleted ? "deleted" : "absent");
+    }
+
+    private RowsReport result(String key, Object value) {
+        var report = new RowsReport("queue " + key);
+        report.row(queue, value);
+        return report;
+    }
+
+    private RowsReport describe(QueueAdmin queues) {
+        var report = new RowsReport("queue depth oldestSeconds locked waiting deadLettering deadLetters"
+                + (verbose || output.isJson() ? " partitions replicationFactor configs" : ""));
+        for (String name : given("--queue") ? List.of(queue) : queues.listQueues()) {
+            try {
+                QueueDescription found = queues.describeQueue(name);
+                found.warnings().forEach(warning -> warn(name, warning));
+                report.row(
+                        name,
+                        found.depth().isPresent() ? found.depth().getAsLong() : null,
+                        found.oldestAgeMs().isPresent() ? found.oldestAgeMs().getAsLong() / MS_PER_SECOND : null,
+                        found.locked(),
+                        found.waiting(),
+                        found.deadLettering(),
+                        found.deadLetters().isPresent() ? found.deadLetters().getAsLong() : null,
+                        found.partitions(),
+                        found.replicationFactor(),
+                        found.configs());
+            } catch (FlotillaException e) {
+                failed = true;
+                warn(name, e.error().code() + ": " + e.error().message());
+            }
+        }
+        return report;
+    }
+
+    private void warn(String name, String message) {
+        spec.commandLine().getErr().println("queue '" + name + "': " + message);
+    }
+}

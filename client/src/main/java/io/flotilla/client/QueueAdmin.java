@@ -1,0 +1,149 @@
+package io.flotilla.client;
+
+import io.flotilla.client.internal.rpc.AdminCalls;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.proto.v1.AlterQueueRequest;
+import io.flotilla.proto.v1.CreateQueueRequest;
+import io.flotilla.proto.v1.DeleteQueueRequest;
+import io.flotilla.proto.v1.DescribeQueueRequest;
+import io.flotilla.proto.v1.ListQueuesRequest;
+import io.flotilla.proto.v1.ListedQueue;
+import io.flotilla.proto.v1.PurgeQueueRequest;
+import io.flotilla.proto.v1.QueuesServiceGrpc;
+import io.flotilla.proto.v1.RedriveQueueRequest;
+import io.flotilla.proto.v1.RedriveQueueResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+
+/**
+ * Administers queues. Calls block the calling thread and go to any broker. Owned and closed by an {@link Admin}.
+ * Thread-safe.
+ *
+ * <p>Every method throws {@link FlotillaException} on failure, with RESOURCE_NOT_FOUND for an unknown queue. A result
+ * omits the work of an attempt whose response was lost.
+ */
+public final class QueueAdmin {
+    private final AdminCalls calls;
+
+    QueueAdmin(AdminCalls calls) {
+        this.calls = calls;
+    }
+
+    /** Creates a queue with the default settings; false if it existed. */
+    public boolean createQueue(String name) {
+        return createQueue(name, 0, 0, Map.of());
+    }
+
+    /**
+     * Creates a queue; false if it existed. Fails with TOPIC_ALREADY_EXISTS if it differs from a given setting, or an
+     * unrelated topic or group has its name.
+     *
+     * @param partitions 0 for the cluster's default
+     * @param replicationFactor 0 for the cluster's default
+     * @param configs topic configs and share.* group configs
+     */
+    public boolean createQueue(String name, int partitions, int replicationFactor, Map<String, String> configs) {
+        var request = CreateQueueRequest.newBuilder()
+                .setName(name)
+                .setPartitions(partitions)
+                .setReplicationFactor(replicationFactor)
+                .putAllConfigs(configs);
+        return calls.call(QueuesServiceGrpc.getCreateQueueMethod(), request.build())
+                .getCreated();
+    }
+
+    /** The sorted names of the queues that the caller may describe. */
+    public List<String> listQueues() {
+        return calls
+                .call(QueuesServiceGrpc.getListQueuesMethod(), ListQueuesRequest.getDefaultInstance())
+                .getQueuesList()
+                .stream()
+                .map(ListedQueue::getName)
+                .toList();
+    }
+
+    /** Returns a queue's settings and counts. */
+    public QueueDescription describeQueue(String name) {
+        var queue = calls.call(
+                QueuesServiceGrpc.getDescribeQueueMethod(),
+                DescribeQueueRequest.newBuilder().setName(name).build());
+        return new QueueDescription(
+                name,
+                queue.getPartitions(),
+                queue.getReplicationFactor(),
+                new TreeMap<>(queue.getConfigsMap()),
+                queue.hasDepth() ? OptionalLong.of(queue.getDepth()) : OptionalLong.empty(),
+                queue.hasOldestAgeMs() ? OptionalLong.of(queue.getOldestAgeMs()) : OptionalLong.empty(),
+                queue.getLocked(),
+                queue.getWaiting(),
+                queue.getDeadLettering(),
+                queue.hasDeadLetters() ? OptionalLong.of(queue.getDeadLetters()) : OptionalLong.empty(),
+                List.copyOf(queue.getWarningsList()));
+    }
+
+    /**
+     * Adds partitions and changes configs. Deleting a config restores the default of a new queue.
+     *
+     * @param partitions the new total; 0 keeps it
+     */
+    public void alterQueue(String name, int partitions, List<ConfigChange> changes) {
+        var request = AlterQueueRequest.newBuilder().setName(name).setPartitions(partitions);
+        for (ConfigChange change : changes) {
+            var added = request.addChangesBuilder().setKey(change.key());
+            change.value().ifPresent(added::setValue);
+        }
+        calls.call(QueuesServiceGrpc.getAlterQueueMethod(), request.build());
+    }
+
+    /** Removes all unfinished jobs, even locked ones, and returns their number. */
+    public long purgeQueue(String name) {
+        return purge(name, false);
+    }
+
+    /** Removes all dead letters, and returns their number. */
+    public long purgeDeadLetters(String name) {
+        return purge(name, true);
+    }
+
+    private long purge(String name, boolean deadLetters) {
+        var request = PurgeQueueRequest.newBuilder().setName(name).setDeadLetters(deadLetters);
+        return calls.call(QueuesServiceGrpc.getPurgeQueueMethod(), request.build())
+                .getPurged();
+    }
+
+    /**
+     * Moves the dead letters that exist now back into the queue, and returns their number. A failure can duplicate a
+     * job, but loses none.
+     */
+    public long redriveQueue(String name) {
+        var response = RedriveQueueResponse.getDefaultInstance();
+        long redriven = 0;
+        try {
+            while (!response.getDone()) {
+                var request =
+                        RedriveQueueRequest.newBuilder().setName(name).addAllEndOffsets(response.getEndOffsetsList());
+                response = calls.call(QueuesServiceGrpc.getRedriveQueueMethod(), request.build());
+                redriven += response.getRedriven();
+            }
+            return redriven;
+        } catch (FlotillaException e) {
+            throw redriven == 0
+                    ? e
+                    : FlotillaError.unknown(
+                                    e.error().code(),
+                                    "the redrive stopped after " + redriven + " dead letters: "
+                                            + e.error().message())
+                            .exception();
+        }
+    }
+
+    /** Deletes a queue with its jobs, dead letters and configs; false if no part of it existed. */
+    public boolean deleteQueue(String name) {
+        var request = DeleteQueueRequest.newBuilder().setName(name);
+        return calls.call(QueuesServiceGrpc.getDeleteQueueMethod(), request.build())
+                .getDeleted();
+    }
+}

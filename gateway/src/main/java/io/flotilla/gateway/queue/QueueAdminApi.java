@@ -1,0 +1,291 @@
+package io.flotilla.gateway.queue;
+
+import com.google.protobuf.Message;
+import io.flotilla.broker.api.admin.AdminApi;
+import io.flotilla.broker.api.share.ShareAdminApi;
+import io.flotilla.broker.network.MemoryPool;
+import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.proto.internal.v1.PurgeRecords;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.v1.AlterQueueRequest;
+import io.flotilla.proto.v1.AlterQueueResponse;
+import io.flotilla.proto.v1.ConfigAlteration;
+import io.flotilla.proto.v1.ConfigChange;
+import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.proto.v1.CreatePartitionsRequest;
+import io.flotilla.proto.v1.CreateQueueRequest;
+import io.flotilla.proto.v1.CreateQueueResponse;
+import io.flotilla.proto.v1.DeleteQueueRequest;
+import io.flotilla.proto.v1.DeleteQueueResponse;
+import io.flotilla.proto.v1.DescribeQueueRequest;
+import io.flotilla.proto.v1.DescribeQueueResponse;
+import io.flotilla.proto.v1.DescribeShareGroupRequest;
+import io.flotilla.proto.v1.DescribeShareGroupResponse;
+import io.flotilla.proto.v1.ListQueuesResponse;
+import io.flotilla.proto.v1.PurgeQueueRequest;
+import io.flotilla.proto.v1.PurgeQueueResponse;
+import io.flotilla.proto.v1.RedriveQueueRequest;
+import io.flotilla.proto.v1.RedriveQueueResponse;
+import io.flotilla.proto.v1.SharePartitionDescription;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Administers queues through any broker, with the caller's identity; queues.proto describes the requests. An invalid or
+ * denied request may throw a FlotillaException, and futures fail with one. Thread-safe; never blocks.
+ */
+public final class QueueAdminApi {
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(25);
+    /** A batch, and its encoded copy. */
+    private static final int REDRIVE_BYTES = 2 * QueueRedrive.BATCH_BYTES;
+
+    private final GatewayContext context;
+    private final AdminApi admin;
+    private final ShareAdminApi shares;
+    private final QueueApi queues;
+    private final PublishApi publish;
+    private final MemoryPool redrives;
+
+    public QueueAdminApi(
+            GatewayContext context, AdminApi admin, ShareAdminApi shares, QueueApi queues, PublishApi publish) {
+        this.context = context;
+        this.admin = admin;
+        this.shares = shares;
+        this.queues = queues;
+        this.publish = publish;
+        this.redrives = new MemoryPool(context.budget().limitBytes() / 16, context.budget()::addPooled);
+    }
+
+    public CompletableFuture<CreateQueueResponse> create(CreateQueueRequest request, CallContext caller) {
+        return audited(request, caller, new QueueCreation(call(request.getName(), caller), request).start());
+    }
+
+    public CompletableFuture<DeleteQueueResponse> delete(DeleteQueueRequest request, CallContext caller) {
+        return audited(request, caller, new QueueDeletion(call(request.getName(), caller)).start());
+    }
+
+    /** Without a controller, lists the queues that this broker knows. */
+    public CompletableFuture<ListQueuesResponse> list(CallContext caller) {
+        return context.topics().latestImage(withDeadline(caller)).handle((latest, failure) -> {
+            MetadataImage image = context.image().get();
+            if (failure != null && image.revision() <= 0) {
+                throw QueueCall.cause(failure).exception();
+            }
+            ListQueuesResponse.Builder response = ListQueuesResponse.newBuilder();
+            for (TopicImage topic : image.topics().byName().values()) {
+                if (Queues.isQueue(topic) && shares.authorizer().mayDescribeTopic(caller, topic.name())) {
+                    response.addQueuesBuilder()
+                            .setName(topic.name())
+                            .setPartitions(topic.partitions().size());
+                }
+            }
+            return response.build();
+        });
+    }
+
+    public CompletableFuture<DescribeQueueResponse> describe(DescribeQueueRequest request, CallContext caller) {
+        QueueCall call = call(request.getName(), caller);
+        call.require(AclOperation.DESCRIBE, Resource.topic(call.name()), Resource.group(call.name()));
+        return call.topic()
+                .thenCompose(topic -> group(call, topic.name())
+                        .thenCombine(
+                                group(call, call.deadLetters()),
+                                (jobs, letters) -> description(call, topic, jobs, letters)));
+    }
+
+    private static DescribeQueueResponse description(
+            QueueCall call, TopicImage topic, DescribeShareGroupResponse jobs, DescribeShareGroupResponse letters) {
+        DescribeQueueResponse.Builder queue = settings(call, topic).addAllWarnings(jobs.getWarningsList());
+        for (SharePartitionDescription partition : partitions(topic, jobs)) {
+            queue.addSharePartitions(partition)
+                    .setLocked(queue.getLocked() + partition.getLocked())
+                    .setWaiting(queue.getWaiting() + partition.getWaiting())
+                    .setDeadLettering(queue.getDeadLettering() + partition.getDeadLettering())
+                    .setOldestAgeMs(Math.max(queue.getOldestAgeMs(), partition.getOldestAgeMs()));
+        }
+        depth(topic, jobs).ifPresentOrElse(queue::setDepth, queue::clearOldestAgeMs);
+        call.deadLetterTopic().ifPresent(found -> depth(found, letters).ifPresent(queue::setDeadLetters));
+        if (call.image().shareGroupConfig(topic.name()).deadLetterTopic().isEmpty()) {
+            queue.addWarnings("failed jobs are dropped; repeat flotilla queues --create to add a dead-letter topic");
+        }
+        return queue.build();
+    }
+
+    private static DescribeQueueResponse.Builder settings(QueueCall call, TopicImage topic) {
+        var queue = DescribeQueueResponse.newBuilder()
+                .setName(topic.name())
+                .setPartitions(topic.partitions().size())
+                .setReplicationFactor(replicationFactor(topic));
+        if (call.allows(AclOperation.DESCRIBE_CONFIGS, Resource.topic(topic.name()))) {
+            queue.putAllConfigs(topic.configs());
+        }
+        if (call.allows(AclOperation.DESCRIBE_CONFIGS, Resource.group(topic.name()))) {
+            queue.putAllConfigs(call.groupConfigs(topic.name()));
+        }
+        return queue;
+    }
+
+    /** The lowest, since a reassignment adds replicas for a while. */
+    static int replicationFactor(TopicImage topic) {
+        return topic.partitions().stream()
+                .mapToInt(partition -> partition.replicas().size())
+                .min()
+                .orElseThrow();
+    }
+
+    /** Empty if the group does not exist, or the caller may not describe it. */
+    private CompletableFuture<DescribeShareGroupResponse> group(QueueCall call, String group) {
+        if (!call.allows(AclOperation.DESCRIBE, Resource.group(group))) {
+            return CompletableFuture.completedFuture(DescribeShareGroupResponse.getDefaultInstance());
+        }
+        var request = DescribeShareGroupRequest.newBuilder().setGroup(group).build();
+        return QueueCall.recover(
+                call.retry("the coordinator of group '" + group + "'", () -> shares.describe(request, call.caller())),
+                ErrorCode.GROUP_ID_NOT_FOUND,
+                DescribeShareGroupResponse.getDefaultInstance());
+    }
+
+    private static List<SharePartitionDescription> partitions(TopicImage topic, DescribeShareGroupResponse group) {
+        return group.getPartitionsList().stream()
+                .filter(partition -> partition.getTopic().equals(topic.name()))
+                .toList();
+    }
+
+    /** Empty unless the depth of every partition is known. */
+    private static OptionalLong depth(TopicImage topic, DescribeShareGroupResponse group) {
+        var known = partitions(topic, group).stream()
+                .filter(SharePartitionDescription::hasDepth)
+                .mapToLong(SharePartitionDescription::getDepth)
+                .summaryStatistics();
+        return known.getCount() < topic.partitions().size() ? OptionalLong.empty() : OptionalLong.of(known.getSum());
+    }
+
+    public CompletableFuture<AlterQueueResponse> alter(AlterQueueRequest request, CallContext caller) {
+        QueueCall call = call(request.getName(), caller);
+        call.require(AclOperation.DESCRIBE, Resource.topic(call.name()));
+        if (request.getPartitions() != 0) {
+            call.require(AclOperation.ALTER, Resource.topic(call.name()));
+        } else if (request.getChangesCount() == 0) {
+            throw QueueCall.error(ErrorCode.INVALID_REQUEST, "the request changes nothing; set changes or partitions");
+        }
+        CompletableFuture<?> altered = call.topic().thenCompose(topic -> {
+            List<ConfigAlteration> alterations = alterations(call, request.getChangesList());
+            return call.alterConfigs(alterations, true)
+                    .thenCompose(valid -> grow(call, topic, request.getPartitions()))
+                    .thenCompose(grown -> QueueCall.partlyApplied(call.alterConfigs(alterations, false)));
+        });
+        return audited(request, caller, altered.thenApply(done -> AlterQueueResponse.getDefaultInstance()));
+    }
+
+    private static List<ConfigAlteration> alterations(QueueCall call, List<ConfigChange> changes) {
+        var group = QueueCall.alteration(ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP, call.name());
+        var jobs = QueueCall.alteration(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC, call.name());
+        var letters = QueueCall.alteration(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC, call.deadLetters());
+        Map<String, String> defaults = QueueConfigs.defaults(call.name());
+        for (ConfigChange given : changes) {
+            String key = given.getKey();
+            ConfigChange.Builder change = given.toBuilder();
+            if (given.hasValue()) {
+                QueueConfigs.check(call.name(), key, given.getValue());
+            } else if (defaults.containsKey(key)) {
+                change.setValue(defaults.get(key));
+            }
+            (QueueConfigs.isOfGroup(key) ? group : jobs).addChanges(change);
+            if (QueueConfigs.isOfBothTopics(key) && call.deadLetterTopic().isPresent()) {
+                letters.addChanges(change);
+            }
+        }
+        return List.of(group.build(), jobs.build(), letters.build());
+    }
+
+    private CompletableFuture<?> grow(QueueCall call, TopicImage topic, int partitions) {
+        if (partitions == 0) {
+            return QueueCall.done();
+        } else if (partitions == topic.partitions().size()) {
+            return call.createSharePartitions(topic);
+        }
+        CreatePartitionsRequest.Builder request = CreatePartitionsRequest.newBuilder();
+        request.addTopicsBuilder().setTopic(topic.name()).setCount(partitions);
+        return admin.createPartitions(request.build(), call.caller()).thenCompose(response -> {
+            QueueCall.throwIfSet(response.getResults(0).getError());
+            return QueueCall.partlyApplied(call.topic().thenCompose(call::createSharePartitions));
+        });
+    }
+
+    public CompletableFuture<PurgeQueueResponse> purge(PurgeQueueRequest request, CallContext caller) {
+        QueueCall call = call(request.getName(), caller);
+        String target = request.getDeadLetters() ? call.deadLetters() : call.name();
+        call.require(AclOperation.READ, Resource.topic(target), Resource.group(target));
+        return audited(
+                request,
+                caller,
+                call.topic()
+                        .thenCompose(
+                                topic -> purge(call, request.getDeadLetters() ? call.requireDeadLetterTopic() : topic))
+                        .thenApply(responses -> PurgeQueueResponse.newBuilder()
+                                .setPurged(responses.stream()
+                                        .mapToLong(
+                                                response -> response.getPurged().getCount())
+                                        .sum())
+                                .build()));
+    }
+
+    /** Reads the end offsets first, so that a retry at a leader spares newer jobs. */
+    private CompletableFuture<List<ShareResponse>> purge(QueueCall call, TopicImage topic) {
+        return call.endOffsets(topic)
+                .thenCompose(ends -> QueueCall.partlyApplied(QueueCall.forEach(QueueCall.partitions(topic), id -> {
+                    var request = ShareRequest.newBuilder()
+                            .setGroup(topic.name())
+                            .setPurge(PurgeRecords.newBuilder()
+                                    .setPartition(ShareGroups.message(id))
+                                    .setEndOffset(ends.get(id.partition())));
+                    return call.retry(
+                            "the leader of partition " + id.partition(),
+                            () -> shares.router().toLeader(id, request));
+                })));
+    }
+
+    public CompletableFuture<RedriveQueueResponse> redrive(RedriveQueueRequest request, CallContext caller) {
+        QueueCall call = call(request.getName(), caller);
+        call.require(AclOperation.READ, Resource.topic(call.deadLetters()), Resource.group(call.deadLetters()));
+        call.require(AclOperation.WRITE, Resource.topic(call.name()));
+        return audited(
+                request,
+                caller,
+                context.charged(
+                        redrives,
+                        REDRIVE_BYTES,
+                        "redrives may use 1/16",
+                        () -> call.topic()
+                                .thenCompose(topic -> new QueueRedrive(call, queues, publish, topic)
+                                        .start(request.getEndOffsetsList()))));
+    }
+
+    private QueueCall call(String name, CallContext caller) {
+        QueueConfigs.checkName(name);
+        return new QueueCall(context, admin, shares, name, withDeadline(caller));
+    }
+
+    /** Earlier than the caller's own, so that it learns which step timed out. */
+    private CallContext withDeadline(CallContext caller) {
+        long nowNanos = context.clock().nanos();
+        return caller.until(nowNanos + (caller.until(nowNanos + TIMEOUT_NANOS).deadlineNanos() - nowNanos) / 10 * 9);
+    }
+
+    private <R> CompletableFuture<R> audited(Message request, CallContext caller, CompletableFuture<R> result) {
+        return shares.authorizer().audit().change(caller, request, result);
+    }
+}

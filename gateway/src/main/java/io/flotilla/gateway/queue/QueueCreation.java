@@ -1,0 +1,191 @@
+package io.flotilla.gateway.queue;
+
+import com.google.common.base.Ascii;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.proto.internal.v1.ResetShareState;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.v1.ConfigAlteration;
+import io.flotilla.proto.v1.CreateQueueRequest;
+import io.flotilla.proto.v1.CreateQueueResponse;
+import io.flotilla.proto.v1.CreateTopicsRequest;
+import io.flotilla.proto.v1.NewTopic;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Creates the parts that a queue lacks. The queue's topic follows the dead-letter topic and the group's configs, so
+ * that no job can arrive while a failure would drop it.
+ */
+record QueueCreation(QueueCall call, CreateQueueRequest request) {
+    CompletableFuture<CreateQueueResponse> start() {
+        if (!call.allows(AclOperation.CREATE, Resource.CLUSTER)) {
+            call.require(AclOperation.CREATE, Resource.topic(call.name()), Resource.topic(call.deadLetters()));
+        }
+        call.require(
+                AclOperation.READ,
+                Resource.topic(call.name()),
+                Resource.group(call.name()),
+                Resource.group(call.deadLetters()));
+        call.require(AclOperation.WRITE, Resource.topic(call.deadLetters()));
+        call.require(AclOperation.ALTER_CONFIGS, Resource.group(call.name()));
+        request.getConfigsMap().forEach((key, value) -> QueueConfigs.check(call.name(), key, value));
+        return call.latestImage()
+                .thenAccept(this::checkMetadata)
+                .thenCompose(
+                        checked -> CompletableFuture.allOf(checkGroup(call.name()), checkGroup(call.deadLetters())))
+                .thenCompose(checked -> create())
+                .thenApply(created ->
+                        CreateQueueResponse.newBuilder().setCreated(created).build());
+    }
+
+    private void checkMetadata(MetadataImage image) {
+        Optional<TopicImage> topic = image.topics().named(call.name());
+        Optional<TopicImage> letters = image.topics().named(call.deadLetters());
+        if (topic.isPresent() && !Queues.isQueue(topic.get())) {
+            throw taken("topic '" + call.name() + "' exists, and is not a queue");
+        } else if (letters.isPresent() && !Queues.isDeadLetterTopic(letters.get())) {
+            throw taken("topic '" + call.deadLetters() + "' exists, and does not belong to a queue");
+        }
+        Map<String, String> ofGroup = image.groupOverrides(call.name());
+        String target = ofGroup.getOrDefault(QueueConfigs.DEAD_LETTER_TOPIC, "");
+        if (!target.equals(call.deadLetters()) && (topic.isPresent() ? !target.isEmpty() : !ofGroup.isEmpty())) {
+            throw taken("group '" + call.name() + "' has configs that are not a queue's");
+        }
+        topic.ifPresent(existing -> checkSettings(existing, image));
+    }
+
+    private void checkSettings(TopicImage topic, MetadataImage image) {
+        List<String> different = new ArrayList<>();
+        if (request.getPartitions() != 0
+                && request.getPartitions() != topic.partitions().size()) {
+            different.add("partitions");
+        }
+        if (request.getReplicationFactor() != 0
+                && request.getReplicationFactor() != QueueAdminApi.replicationFactor(topic)) {
+            different.add("the replication factor");
+        }
+        Map<String, String> ofGroup = image.brokerConfigs().groupDefaults().plusAll(image.groupOverrides(call.name()));
+        request.getConfigsMap().forEach((key, value) -> {
+            boolean same = GroupConfigKey.named(key)
+                    .map(known -> known.valueIn(ofGroup)
+                            .equals(known.validValues().type().normalize(value)))
+                    .or(() -> TopicConfigKey.named(key)
+                            .map(known -> known.valueIn(topic.effectiveConfigs())
+                                    .equals(known.validValues().type().normalize(value))))
+                    .orElse(false);
+            if (!same) {
+                different.add(Ascii.truncate(key, 100, "..."));
+            }
+        });
+        if (!different.isEmpty()) {
+            throw QueueCall.error(
+                    ErrorCode.TOPIC_ALREADY_EXISTS,
+                    "queue '" + call.name() + "' exists, and differs in "
+                            + String.join(", ", Iterables.limit(different, 10))
+                            + "; see flotilla queues --describe --verbose, and --alter");
+        }
+    }
+
+    /** A reset of no partitions changes nothing, but fails for a consumer group and at the coordinator's limits. */
+    private CompletableFuture<Void> checkGroup(String group) {
+        return call.toCoordinator(group, ShareRequest.newBuilder().setReset(ResetShareState.getDefaultInstance()))
+                .exceptionally(failure -> switch (QueueCall.cause(failure).code()) {
+                    case NON_EMPTY_GROUP -> ShareResponse.getDefaultInstance(); // workers may start first
+                    case INCONSISTENT_GROUP_PROTOCOL -> throw taken("'" + group + "' is a consumer group");
+                    default -> throw QueueCall.cause(failure).exception();
+                })
+                .thenCompose(usable -> call.stored(group))
+                .thenAccept(stored -> {
+                    if (call.image().topics().named(group).isEmpty() && call.readsOtherTopics(group, stored)) {
+                        throw taken("share group '" + group + "' reads other topics");
+                    }
+                });
+    }
+
+    private CompletableFuture<Boolean> create() {
+        Optional<TopicImage> existing = call.image().topics().named(call.name());
+        Map<String, String> configs = QueueConfigs.defaults(call.name());
+        configs.putAll(request.getConfigsMap());
+        existing.ifPresent(topic -> configs.putAll(topic.configs()));
+        NewTopic jobs = NewTopic.newBuilder()
+                .setName(call.name())
+                .setPartitions(request.getPartitions())
+                .setReplicationFactor(request.getReplicationFactor())
+                .putAllConfigs(Maps.filterKeys(configs, key -> !QueueConfigs.isOfGroup(key)))
+                .build();
+        NewTopic letters = NewTopic.newBuilder()
+                .setName(call.deadLetters())
+                .setPartitions(1)
+                .setReplicationFactor(
+                        existing.map(QueueAdminApi::replicationFactor).orElse(request.getReplicationFactor()))
+                .putAllConfigs(QueueConfigs.ofDeadLetterTopic(call.name(), configs))
+                .build();
+        Map<String, String> ofGroup = Maps.filterKeys(configs, QueueConfigs::isOfGroup);
+        // The dead-letter topic does not exist yet, so its name cannot be validated.
+        ConfigAlteration trial = call.replaceGroupConfigs(
+                call.name(), Maps.filterKeys(ofGroup, key -> !key.equals(QueueConfigs.DEAD_LETTER_TOPIC)));
+        return call.alterConfigs(existing.isPresent() ? List.of() : List.of(trial), true)
+                .thenCompose(valid -> createIfAbsent(jobs, true))
+                .thenCompose(valid -> createIfAbsent(letters, false))
+                .thenCompose(first -> QueueCall.partlyApplied(configureGroup(ofGroup)
+                        .thenCompose(configured -> createIfAbsent(jobs, false))
+                        .thenCompose(created -> finish().thenApply(finished -> created))));
+    }
+
+    /** An existing queue keeps its configs, and gains the defaults only if it would drop failed jobs. */
+    private CompletableFuture<Void> configureGroup(Map<String, String> wanted) {
+        return call.latestImage().thenCompose(image -> {
+            checkMetadata(image);
+            Map<String, String> configs = new TreeMap<>(wanted);
+            if (image.topics().named(call.name()).isPresent()) {
+                if (image.shareGroupConfig(call.name()).deadLetterTopic().equals(call.deadLetters())) {
+                    return QueueCall.done();
+                }
+                configs.putAll(call.groupConfigs(call.name()));
+                configs.put(QueueConfigs.DEAD_LETTER_TOPIC, call.deadLetters());
+            }
+            return call.alterConfigs(List.of(call.replaceGroupConfigs(call.name(), configs)), false);
+        });
+    }
+
+    private CompletableFuture<Void> finish() {
+        return call.topic().thenCompose(topic -> {
+            checkMetadata(call.image()); // a concurrent request may have won
+            return CompletableFuture.allOf(
+                    call.createSharePartitions(topic), call.createSharePartitions(call.requireDeadLetterTopic()));
+        });
+    }
+
+    private CompletableFuture<Boolean> createIfAbsent(NewTopic topic, boolean validateOnly) {
+        if (call.image().topics().named(topic.getName()).isPresent()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        var create = CreateTopicsRequest.newBuilder().addTopics(topic).setValidateOnly(validateOnly);
+        CompletableFuture<Boolean> created = call.admin()
+                .createTopics(create.build(), call.caller())
+                .thenApply(response -> {
+                    QueueCall.throwIfSet(response.getResults(0).getError());
+                    return true;
+                });
+        return QueueCall.recover(created, ErrorCode.TOPIC_ALREADY_EXISTS, false);
+    }
+
+    private static FlotillaException taken(String reason) {
+        return QueueCall.error(ErrorCode.TOPIC_ALREADY_EXISTS, reason + "; give the queue another name");
+    }
+}

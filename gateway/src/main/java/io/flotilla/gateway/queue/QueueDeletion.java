@@ -1,0 +1,118 @@
+package io.flotilla.gateway.queue;
+
+import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.StoredShareGroup;
+import io.flotilla.proto.v1.ConfigAlteration;
+import io.flotilla.proto.v1.DeleteQueueResponse;
+import io.flotilla.proto.v1.DeleteShareGroupRequest;
+import io.flotilla.proto.v1.DeleteShareGroupResponse;
+import io.flotilla.proto.v1.DeleteTopicsRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Deletes what is left of a queue. Its topic goes first, so that no finished job is delivered again. The dead-letter
+ * topic goes last, because it shows a repeated request that the groups belonged to a queue.
+ */
+record QueueDeletion(QueueCall call) {
+    CompletableFuture<DeleteQueueResponse> start() {
+        for (String part : List.of(call.name(), call.deadLetters())) {
+            call.require(AclOperation.DELETE, Resource.topic(part), Resource.group(part));
+        }
+        return call.latestImage()
+                .thenCompose(this::delete)
+                .thenApply(deleted ->
+                        DeleteQueueResponse.newBuilder().setDeleted(deleted).build());
+    }
+
+    private CompletableFuture<Boolean> delete(MetadataImage image) {
+        Optional<TopicImage> jobs = image.topics().named(call.name());
+        Optional<TopicImage> letters = call.deadLetterTopic();
+        if (jobs.isPresent() && !Queues.isQueue(jobs.get())) {
+            throw QueueCall.error(
+                    ErrorCode.RESOURCE_NOT_FOUND,
+                    "topic '" + call.name() + "' is not a queue; use flotilla topics --delete");
+        } else if (jobs.isEmpty() && letters.isEmpty()) {
+            return CompletableFuture.completedFuture(false);
+        } else if (letters.isPresent()) {
+            checkDeadLettersAreOwn(image);
+        }
+        List<String> groups = letters.isPresent() ? List.of(call.name(), call.deadLetters()) : List.of(call.name());
+        List<ConfigAlteration> cleared = groups.stream()
+                .map(group -> call.replaceGroupConfigs(group, Map.of()))
+                .toList();
+        return CompletableFutures.allAsList(
+                        groups.stream().map(this::checkGroup).toList())
+                .thenCompose(unused -> call.alterConfigs(cleared, true))
+                .thenCompose(allowed -> deleteTopic(jobs))
+                .thenCompose(first -> QueueCall.partlyApplied(CompletableFutures.allAsList(
+                                groups.stream().map(this::deleteGroup).toList())
+                        .thenCompose(deleted -> call.alterConfigs(cleared, false))
+                        .thenCompose(altered -> deleteTopic(letters))))
+                .thenApply(deleted -> true);
+    }
+
+    private void checkDeadLettersAreOwn(MetadataImage image) {
+        image.groupConfigs().forEach((group, configs) -> {
+            if (!group.equals(call.name()) && call.deadLetters().equals(configs.get(QueueConfigs.DEAD_LETTER_TOPIC))) {
+                String other = call.allows(AclOperation.DESCRIBE, Resource.group(group))
+                        ? "group '" + group + "'"
+                        : "another group";
+                throw QueueCall.error(
+                        ErrorCode.POLICY_VIOLATION,
+                        other + " also sends dead letters to '" + call.deadLetters() + "'; change its "
+                                + QueueConfigs.DEAD_LETTER_TOPIC + " first");
+            }
+        });
+    }
+
+    private CompletableFuture<StoredShareGroup> checkGroup(String group) {
+        return call.stored(group).thenApply(stored -> {
+            if (stored.getMembersCount() > 0) {
+                throw QueueCall.error(
+                        ErrorCode.NON_EMPTY_GROUP,
+                        "share group '" + group + "' has " + stored.getMembersCount() + " members; stop them first");
+            } else if (call.readsOtherTopics(group, stored)) {
+                throw QueueCall.error(
+                        ErrorCode.POLICY_VIOLATION,
+                        "share group '" + group
+                                + "' also reads other topics; run flotilla share-groups --delete-offsets first");
+            }
+            return stored;
+        });
+    }
+
+    private CompletableFuture<DeleteShareGroupResponse> deleteGroup(String group) {
+        var request = DeleteShareGroupRequest.newBuilder().setGroup(group).build();
+        return QueueCall.recover(
+                call.retry(
+                        "the coordinator of group '" + group + "'",
+                        () -> call.shares().delete(request, call.caller())),
+                ErrorCode.GROUP_ID_NOT_FOUND,
+                DeleteShareGroupResponse.getDefaultInstance());
+    }
+
+    /** By id, so that a topic that has taken the name since the checks stays. */
+    private CompletableFuture<Void> deleteTopic(Optional<TopicImage> topic) {
+        if (topic.isEmpty()) {
+            return QueueCall.done();
+        }
+        DeleteTopicsRequest.Builder request = DeleteTopicsRequest.newBuilder();
+        request.addTopicsBuilder()
+                .setName(topic.get().name())
+                .setId(Ids.bytes(topic.get().id()));
+        return call.admin()
+                .deleteTopics(request.build(), call.caller())
+                .thenAccept(
+                        response -> QueueCall.throwIfSet(response.getResults(0).getError()));
+    }
+}

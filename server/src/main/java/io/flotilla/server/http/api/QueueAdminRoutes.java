@@ -1,0 +1,72 @@
+package io.flotilla.server.http.api;
+
+import io.flotilla.gateway.queue.QueueAdminApi;
+import io.flotilla.proto.v1.AlterQueueRequest;
+import io.flotilla.proto.v1.CreateQueueRequest;
+import io.flotilla.proto.v1.DeleteQueueRequest;
+import io.flotilla.proto.v1.DescribeQueueRequest;
+import io.flotilla.proto.v1.PurgeQueueRequest;
+import io.flotilla.proto.v1.RedriveQueueRequest;
+import java.util.List;
+
+/** The routes under /v1/queues, one for each RPC of queues.proto. */
+final class QueueAdminRoutes {
+    private QueueAdminRoutes() {}
+
+    static void create(ApiCall call) {
+        CreateQueueRequest.Builder body = CreateQueueRequest.newBuilder();
+        AdminRoutes.readBody(
+                call,
+                body,
+                List.of("name", "partitions", "replication_factor", "configs"),
+                () -> call.respondWith(() -> api(call).create(body.build(), call.caller())));
+    }
+
+    static void list(ApiCall call) {
+        call.respondWith(() -> api(call).list(call.lookup()));
+    }
+
+    static void describe(ApiCall call) {
+        var request = DescribeQueueRequest.newBuilder().setName(call.resource());
+        call.respondWith(() -> api(call).describe(request.build(), call.lookup()));
+    }
+
+    static void alter(ApiCall call) {
+        AlterQueueRequest.Builder body = AlterQueueRequest.newBuilder();
+        AdminRoutes.readBody(
+                call,
+                body,
+                List.of("changes", "partitions"),
+                () -> call.respondWith(
+                        () -> api(call).alter(body.setName(call.resource()).build(), call.caller())));
+    }
+
+    static void purge(ApiCall call) {
+        PurgeQueueRequest.Builder body = PurgeQueueRequest.newBuilder();
+        AdminRoutes.readBody(
+                call,
+                body,
+                List.of("dead_letters"),
+                () -> call.respondWith(
+                        () -> api(call).purge(body.setName(call.resource()).build(), call.caller())));
+    }
+
+    static void redrive(ApiCall call) {
+        RedriveQueueRequest.Builder body = RedriveQueueRequest.newBuilder();
+        AdminRoutes.readBody(
+                call,
+                body,
+                List.of("end_offsets"),
+                () -> call.respondWith(
+                        () -> api(call).redrive(body.setName(call.resource()).build(), call.caller())));
+    }
+
+    static void delete(ApiCall call) {
+        var request = DeleteQueueRequest.newBuilder().setName(call.resource());
+        call.respondWith(() -> api(call).delete(request.build(), call.caller()));
+    }
+
+    private static QueueAdminApi api(ApiCall call) {
+        return call.backend().queueAdmin();
+    }
+}
