@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Prints the jobs of a work queue, until Ctrl-C. Needs jq, and a broker with http.api.enable=true.
 set -euo pipefail
-broker=${1:?usage: worker.sh HOST:HTTP_PORT TOPIC GROUP} topic=${2:?missing TOPIC} group=${3:?missing GROUP}
-url=http://$broker/v1/groups/$group
+broker=${1:?usage: worker.sh HOST:HTTP_PORT QUEUE [GROUP]} queue=${2:?missing QUEUE}
+url=http://$broker/v1/groups/${3:-$queue}
 
-while response=$(curl -sS --fail-with-body "$url/receive" -d '{"topics": ["'"$topic"'"], "wait_ms": 20000}'); do
+while response=$(curl -sS --fail-with-body "$url/receive" -d '{"topics": ["'"$queue"'"], "wait_ms": 20000}'); do
   receipt=$(jq -r '.records[].receipt' <<<"$response")
   [ -n "$receipt" ] || continue
 

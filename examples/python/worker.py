@@ -1,4 +1,4 @@
-"""Prints the jobs of a work queue. Start any number. Usage: worker.py BROKER TOPIC GROUP"""
+"""Prints the jobs of a work queue. Start any number. Usage: worker.py BROKER QUEUE [GROUP]"""
 
 import sys
 
@@ -6,10 +6,11 @@ import grpc
 from flotilla.v1.stream_pb2 import Acknowledgement, AcknowledgeRequest, ReceiveRequest
 from flotilla.v1.stream_pb2_grpc import StreamServiceStub
 
-broker, topic, group = sys.argv[1:]
+broker, queue = sys.argv[1:3]
+group = sys.argv[3] if len(sys.argv) > 3 else queue
 stub = StreamServiceStub(grpc.insecure_channel(broker))
 while True:
-    for job in stub.Receive(ReceiveRequest(group=group, topics=[topic], wait_ms=20_000)).records:
+    for job in stub.Receive(ReceiveRequest(group=group, topics=[queue], wait_ms=20_000)).records:
         # If the worker dies here, the lock expires and another worker gets the job.
         print(job.record.value.decode(errors="replace"), "attempt", job.delivery_count, flush=True)
         accept = AcknowledgeRequest(group=group, acknowledgements=[Acknowledgement(receipt=job.receipt)])

@@ -3,6 +3,7 @@ package io.flotilla.system.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.flotilla.client.Admin;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.Repository;
 import io.flotilla.testkit.FlotillaCluster;
@@ -10,6 +11,7 @@ import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -46,12 +48,14 @@ class QueueExamplesTest {
                 .orElseThrow()
                 .replace("127.0.0.1:9092 ", CLUSTER.bootstrapServers() + " ")
                 .replace("127.0.0.1:9095 ", CLUSTER.httpAddress(1) + " ")
-                .replace("orders workers", name + " " + name);
+                .replace(" jobs", " " + name);
         try (var withoutTopic = new ClientProcess(command, folder.resolve("error"))) {
             assertThat(withoutTopic.awaitExit()).isNotZero();
             assertThat(withoutTopic.errors()).contains(notFound);
         }
-        CLUSTER.createTopic(name, 1);
+        try (var admin = new Admin(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()))) {
+            admin.queues().createQueue(name);
+        }
 
         try (var queue = new QueueClient(CLUSTER.bootstrapServers(), name);
                 var first = new ClientProcess(command, folder.resolve("first"));
