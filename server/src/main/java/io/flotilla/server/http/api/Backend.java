@@ -7,12 +7,12 @@ import io.flotilla.broker.api.share.ShareAdminApi;
 import io.flotilla.broker.api.transaction.TransactionAdminApi;
 import io.flotilla.broker.api.transaction.TransactionApi;
 import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.gateway.admin.QueueAdminApi;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
-import io.flotilla.gateway.queue.QueueAdminApi;
 import io.flotilla.gateway.queue.QueueApi;
 
 /** The parts of a running broker that the HTTP API calls. */

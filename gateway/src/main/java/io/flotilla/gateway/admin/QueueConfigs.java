@@ -1,4 +1,4 @@
-package io.flotilla.gateway.queue;
+package io.flotilla.gateway.admin;
 
 import com.google.common.collect.Maps;
 import io.flotilla.model.error.ErrorCode;

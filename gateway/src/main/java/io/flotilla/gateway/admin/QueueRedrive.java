@@ -1,9 +1,10 @@
-package io.flotilla.gateway.queue;
+package io.flotilla.gateway.admin;
 
 import com.google.common.collect.Streams;
 import com.google.common.primitives.Ints;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.queue;
+package io.flotilla.gateway.admin;
 
 import com.google.protobuf.Message;
 import io.flotilla.broker.api.admin.AdminApi;
@@ -7,6 +7,7 @@ import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.MetadataImage;

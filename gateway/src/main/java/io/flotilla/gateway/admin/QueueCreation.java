@@ -1,4 +1,4 @@
-package io.flotilla.gateway.queue;
+package io.flotilla.gateway.admin;
 
 import com.google.common.base.Ascii;
 import com.google.common.collect.Iterables;

@@ -1,0 +1,5 @@
+/** Administers queues through the topic, config and share group APIs. Must not depend on gRPC. */
+@NullMarked
+package io.flotilla.gateway.admin;
+
+import org.jspecify.annotations.NullMarked;
