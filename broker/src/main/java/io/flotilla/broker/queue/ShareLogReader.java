@@ -50,6 +50,9 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     /** Smaller, because a scan of tiny records reaches its limit early and reads the rest again. */
     private static final int SCAN_BYTES = 256 << 10;
 
+    /** Offsets that are closer than this share a read. */
+    private static final int DENSE_OFFSETS = 16;
+
     /** A record with more headers would take too much heap once they are objects. */
     private static final int HEADERS_MAX = 10_000;
 
@@ -169,17 +172,27 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     /** Scans the records at the offsets, which must be below the readable end. Leaves out those that are missing. */
     public List<ScannedRecord> scanAt(NavigableSet<Long> offsets, ShareGroupConfig config) {
+        return scanAt(offsets, config, Long.MAX_VALUE);
+    }
+
+    List<ScannedRecord> scanAt(NavigableSet<Long> offsets, ShareGroupConfig config, long nowMs) {
         List<ScannedRecord> records = new ArrayList<>();
         Long from = offsets.ceiling(log.view().logStart());
         while (from != null) {
-            Batch batch = batches(from, 1).get(0);
-            long end = batch.view().nextOffset();
-            if (batch.visible()) {
-                int limit = records.size() + (int) (Objects.requireNonNull(offsets.lower(end)) - from + 1);
-                scanBatch(batch.view(), from, limit, config, Long.MAX_VALUE, records);
-                records.removeIf(record -> !offsets.contains(record.offset()));
+            Long following = offsets.higher(from);
+            int bytesMax = following != null && following - from < DENSE_OFFSETS ? SCAN_BYTES : 1;
+            for (Batch batch : batches(from, bytesMax)) {
+                long end = batch.view().nextOffset();
+                if (from != null && from < end && batch.visible()) {
+                    List<ScannedRecord> scanned = new ArrayList<>();
+                    int limit = (int) (Objects.requireNonNull(offsets.lower(end)) - from + 1);
+                    scanBatch(batch.view(), from, limit, config, nowMs, scanned);
+                    scanned.stream()
+                            .filter(record -> offsets.contains(record.offset()))
+                            .forEach(records::add);
+                }
+                from = offsets.ceiling(end);
             }
-            from = offsets.ceiling(end);
         }
         return records;
     }
@@ -189,7 +202,9 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
             BatchView batch, long from, int limit, ShareGroupConfig config, long nowMs, List<ScannedRecord> target) {
         int sizeBytes = batch.uncompressedSize() / batch.recordCount();
         long lastDueMs = dueMs(batch, batch.maxTimestampMs(), config);
-        if (!config.orderedByKey() && lastDueMs <= nowMs && batch.recordCount() == batch.lastOffsetDelta() + 1) {
+        // A record's TTL counts from its own due time, if that is after the append.
+        boolean sameTimes = lastDueMs <= Math.min(nowMs, batch.appendTimeMs());
+        if (!config.orderedByKey() && sameTimes && batch.recordCount() == batch.lastOffsetDelta() + 1) {
             for (long offset = Math.max(from, batch.baseOffset());
                     offset < batch.nextOffset() && target.size() < limit;
                     offset++) {

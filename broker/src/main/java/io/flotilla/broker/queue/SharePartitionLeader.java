@@ -15,6 +15,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.PurgedRecords;
@@ -24,12 +25,15 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,12 +47,16 @@ final class SharePartitionLeader {
     private static final Logger LOG = LoggerFactory.getLogger(SharePartitionLeader.class);
     private static final int WAITING_MAX = 10_000;
 
-    /** The unfinished records that a share partition may have while its leader or coordinator is out of memory. */
-    private static final int UNFINISHED_MIN = 100;
+    /** The heap for a share partition's resident records while its coordinator is out of memory. */
+    private static final long COORDINATOR_FULL_BYTES = 20_000;
+
+    /** How long a request whose wait has ended is held while scans find nothing for it. */
+    private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
     private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long NO_LOG_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long NO_LOG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long NO_MEMORY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** How long records are set aside for a woken request, whose gateway has to come back for them. */
@@ -59,6 +67,8 @@ final class SharePartitionLeader {
 
     private final ShareContext context;
     private final Runnable onUnloaded;
+    private final long createdNanos;
+    private final ShareQuota.Account memory;
     private final Consumer<CommittedLogPublisher> watcher;
 
     /** Oldest first. */
@@ -90,7 +100,8 @@ final class SharePartitionLeader {
 
     private long lastUsedNanos;
     private long lastLogNanos;
-    private long chargedBytes;
+    private long firstExpiredNanos;
+    private long loadBytes = ShareQuota.SMALL_LOAD_BYTES;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
     private long timerNanos = Long.MAX_VALUE;
 
@@ -110,8 +121,10 @@ final class SharePartitionLeader {
             Runnable onUnloaded) {
         this.context = new ShareContext(ports, loop, group, topic, partition, leaderEpoch, this::advance);
         this.onUnloaded = onUnloaded;
+        this.memory = ports.quota().open(group, () -> loop.execute(context::wake));
         this.watcher = changed -> loop.execute(context::wake);
         this.lastLogNanos = ports.clock().nanos();
+        this.createdNanos = lastLogNanos;
     }
 
     PartitionId id() {
@@ -151,6 +164,9 @@ final class SharePartitionLeader {
     }
 
     void onExpired(AcquireRequest request) {
+        if (expired.isEmpty()) {
+            firstExpiredNanos = context.ports.clock().nanos();
+        }
         expired.add(request);
         context.wake();
     }
@@ -196,6 +212,11 @@ final class SharePartitionLeader {
             unload(ShareErrors.unloaded("this broker no longer leads the partition"));
         } else if (log == null) {
             schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
+        } else if (running == null && !loading && now.nanos() - createdNanos > NO_MEMORY_TIMEOUT_NANOS) {
+            unload(FlotillaError.notApplied(
+                    ErrorCode.OVERLOADED,
+                    "loading " + context + " needs " + loadBytes + " bytes, but share.partitions.max.bytes ("
+                            + context.ports.quota().limitBytes() + ") is used up; retry later, or raise it"));
         } else if (running == null) {
             load(new ShareLogReader(log, config.readCommitted()));
             schedule(now, now.nanos() + TICK_NANOS);
@@ -221,14 +242,15 @@ final class SharePartitionLeader {
 
     /** Only a request for records or a purge creates a share partition. */
     private void load(ShareLogReader reader) {
-        if (loading) {
+        if (loading || !memory.reserveLoad(loadBytes)) {
             return;
         }
         loading = true;
         AcquireParams first = waiting.isEmpty()
                 ? (purgeRequested ? PURGE_PARAMS : null)
                 : waiting.iterator().next().params;
-        context.then(ShareStateLoader.load(context, reader, config, first), this::onLoaded, error -> {
+        context.then(ShareStateLoader.load(context, reader, config, first, loadBytes), this::onLoaded, error -> {
+            memory.settle(0, 0);
             if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && purgeRequested) {
                 loading = false;
             } else if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
@@ -242,6 +264,12 @@ final class SharePartitionLeader {
     }
 
     private void onLoaded(ShareStateLoader.Loaded loaded) {
+        if (loaded.state().getNeededBytes() > 0) {
+            loadBytes = loaded.state().getNeededBytes() * 9 / 8; // the previous leader may still be writing
+            loading = false;
+            memory.settle(0, 0);
+            return;
+        }
         var state = new SharePartition(loaded.state(), config, context.now());
         if (loaded.logEnd() < state.nextOffset()) {
             LOG.warn(
@@ -253,6 +281,8 @@ final class SharePartitionLeader {
         }
         var writer = new ShareStateWriter(context, state, this::unload);
         running = new Running(state, writer, new DeadLetterWriter(context, state, writer));
+        limitMemory(running, context.now());
+        memory.settle(state.heapBytes(), state.parkedBytes());
         LOG.debug(
                 "Loaded {} in state epoch {}", context, loaded.state().getHead().getStateEpoch());
     }
@@ -275,10 +305,13 @@ final class SharePartitionLeader {
         if (wanted && !stalled) {
             serve(loaded, reader, now);
         }
-        if (wanted && !scanning) {
-            scan(loaded, reader, now);
+        boolean mayRespond = false;
+        if (!scanning) {
+            limitMemory(loaded, now);
+            boolean caughtUp = !wanted || !scan(state, reader, now);
+            mayRespond = caughtUp || now.nanos() - firstExpiredNanos > CATCH_UP_NANOS;
         }
-        if (!scanning && !stalled) {
+        if (mayRespond && !stalled) {
             for (AcquireRequest request : List.copyOf(expired)) {
                 remove(request);
                 request.onEmpty(this);
@@ -286,7 +319,7 @@ final class SharePartitionLeader {
         }
         loaded.deadLetters().advance(reader, config);
         long writeNanos = loaded.writer().advance(now.nanos(), lastUsedNanos);
-        charge(state.heapBytes());
+        memory.charge(state.heapBytes(), state.parkedBytes());
         boolean idle = now.nanos() - lastUsedNanos > IDLE_NANOS
                 && !state.hasLocks()
                 && !state.hasDeadLetters()
@@ -364,27 +397,66 @@ final class SharePartitionLeader {
         }
     }
 
-    private void scan(Running loaded, ShareLogReader reader, EventTime now) {
-        SharePartition state = loaded.state();
-        boolean full = context.ports.quota().isFull() || loaded.writer().isCoordinatorFull();
-        int limit = state.scanLimit(full ? UNFINISHED_MIN : SharePartition.UNFINISHED_MAX);
+    private void limitMemory(Running loaded, EventTime now) {
+        boolean full = loaded.writer().isCoordinatorFull();
+        long parkedBytes = full ? ShareQuota.PARKED_BYTES_MIN : memory.parkedBytesMax();
+        loaded.state()
+                .limitMemory(
+                        Math.min(memory.residentBytesMax(), full ? COORDINATOR_FULL_BYTES : Long.MAX_VALUE),
+                        context.ports.image().get().featureLevel() >= FeatureRange.QUEUES ? parkedBytes : 0,
+                        now);
+    }
+
+    /** Returns whether a scan has started, or waits for memory. */
+    private boolean scan(SharePartition state, ShareLogReader reader, EventTime now) {
+        ShareGroupConfig current = config;
+        SharePartition.Rescan rescan = state.nextRescan(reader.readableEnd(), now);
         long from = state.nextOffset();
-        if (limit > 0 && from < reader.readableEnd()) {
-            scanning = true;
-            ShareGroupConfig current = config;
-            context.then(
-                    ShareLogReader.async(
-                            reader.executor(context.ports.readers(), from),
-                            () -> reader.scan(from, limit, current, now.wallMs())),
-                    scan -> {
-                        scanning = false;
-                        state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now());
-                    },
-                    error -> {
-                        scanning = false;
-                        failRequests(error);
-                    });
+        int limit = (int) Math.min(state.scanLimit(), reader.readableEnd() - from);
+        if (rescan != null) {
+            var unfiltered = new ShareLogReader(reader.log(), false); // the first scan has applied the isolation level
+            NavigableSet<Long> offsets = rescan.offsets();
+            if (offsets.ceiling(unfiltered.readableEnd()) != null) {
+                return false; // a new leader's high watermark is still behind
+            }
+            startScan(
+                    state,
+                    state.scanBytes(offsets.size(), rescan.limit()),
+                    offsets.isEmpty() ? Runnable::run : reader.executor(context.ports.readers(), offsets.first()),
+                    () -> unfiltered.scanAt(offsets, current, now.wallMs()),
+                    scanned -> state.onRescanned(rescan, scanned, context.now()));
+        } else if (limit > 0) {
+            startScan(
+                    state,
+                    state.scanBytes(limit, limit),
+                    reader.executor(context.ports.readers(), from),
+                    () -> reader.scan(from, limit, current, now.wallMs()),
+                    scan -> state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
         }
+        return rescan != null || limit > 0;
+    }
+
+    private <T> void startScan(
+            SharePartition state, long bytes, Executor executor, Supplier<T> scan, Consumer<T> onScanned) {
+        if (!memory.reserveScan(bytes)) {
+            return;
+        }
+        scanning = true;
+        context.then(
+                ShareLogReader.async(executor, scan),
+                result -> {
+                    onScanned.accept(result);
+                    endScan(state);
+                },
+                error -> {
+                    endScan(state);
+                    failRequests(error);
+                });
+    }
+
+    private void endScan(SharePartition state) {
+        scanning = false;
+        memory.settle(state.heapBytes(), state.parkedBytes());
     }
 
     private void schedule(EventTime now, long atNanos) {
@@ -396,11 +468,6 @@ final class SharePartitionLeader {
                 context.wake();
             });
         }
-    }
-
-    private void charge(long bytes) {
-        context.ports.quota().add(bytes - chargedBytes);
-        chargedBytes = bytes;
     }
 
     // ---- unloading -----------------------------------------------------------------------------------------------
@@ -415,7 +482,7 @@ final class SharePartitionLeader {
         onUnloaded.run();
         timer.cancel();
         context.partition.publisher().unwatch(watcher);
-        charge(0);
+        memory.close();
         failUpdates(reason);
         failRequests(reason);
         if (running != null) {

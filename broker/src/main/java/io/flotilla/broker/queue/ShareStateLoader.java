@@ -26,9 +26,14 @@ final class ShareStateLoader {
 
     /** @param first the request that creates the state if there is none; null to fail then */
     static CompletableFuture<Loaded> load(
-            ShareContext context, ShareLogReader reader, ShareGroupConfig config, @Nullable AcquireParams first) {
+            ShareContext context,
+            ShareLogReader reader,
+            ShareGroupConfig config,
+            @Nullable AcquireParams first,
+            long reservedBytes) {
         var request = LoadShareState.newBuilder()
                 .setPartition(ShareGroups.message(context.id))
+                .setReservedBytes(reservedBytes)
                 .setLeaderEpoch(context.leaderEpoch);
         if (first != null
                 && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default

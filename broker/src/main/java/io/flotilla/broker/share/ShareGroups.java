@@ -186,10 +186,17 @@ public final class ShareGroups {
     public ShareDecision<LoadedShareState> load(String group, LoadShareState request) {
         PartitionId id = partitionId(request.getPartition());
         StoredSharePartition stored = store.get(group, id);
+        List<SharePage> pages = stored == null ? List.of() : stored.decodePages();
         ShareHead.Builder head;
         if (stored != null && stored.head != null) {
             if (request.getLeaderEpoch() < stored.head.getLeaderEpoch()) {
                 return reject(ShareErrors.unloaded("leader epoch " + stored.head.getLeaderEpoch() + " has loaded it"));
+            }
+            long neededBytes = pages.stream().mapToLong(SharePages::loadBytes).sum();
+            if (request.hasReservedBytes() && neededBytes > request.getReservedBytes()) {
+                return accept(LoadedShareState.newBuilder()
+                        .setNeededBytes(neededBytes)
+                        .build());
             }
             head = stored.head.toBuilder()
                     .setStateEpoch(store.nextEpoch(image.firstEpochSinceRecovery()))
@@ -207,10 +214,8 @@ public final class ShareGroups {
             head = newHead(group, id, wasAddedLater(group, id) ? 0 : offset).setFromEarliest(fromEarliest);
         }
         store.writeHead(group, id, head.setLeaderEpoch(request.getLeaderEpoch()));
-        return accept(LoadedShareState.newBuilder()
-                .setHead(head)
-                .addAllPages(stored == null ? List.of() : stored.decodePages())
-                .build());
+        return accept(
+                LoadedShareState.newBuilder().setHead(head).addAllPages(pages).build());
     }
 
     /** Never rejected for lack of memory, since acknowledgements are what frees it. */
@@ -231,7 +236,7 @@ public final class ShareGroups {
                     id,
                     head.toBuilder().setWriteNumber(request.getNumber()).setProgress(request.getProgress()));
             for (SharePage page : request.getPagesList()) {
-                if (page.getRunsCount() > 0) {
+                if (page.getRunsCount() > 0 || page.hasParked()) {
                     store.writePage(
                             group, id, page.getNumber(), page.toBuilder().setBaseEpoch(head.getBaseEpoch()));
                 } else if (stored.pages.containsKey(page.getNumber())) {

@@ -10,12 +10,27 @@ public final class SharePages {
     /** The offsets per page. Part of the stored format. */
     static final int OFFSETS = 1_024;
 
+    private static final int RUN_BYTES = 100;
+
     private SharePages() {}
 
     /** In ascending order. After a truncation, a page can list offsets beyond the next one until it is rewritten. */
     public static LongStream unfinishedOffsets(SharePage page) {
-        return page.getRunsList().stream()
+        LongStream resident = page.getRunsList().stream()
                 .flatMapToLong(run -> LongStream.range(run.getFirstOffset(), run.getFirstOffset() + run.getCount()));
+        return LongStream.concat(resident, ParkedPage.of(page).offsets()).sorted();
+    }
+
+    /** An estimate of the heap that a leader needs to load the page. */
+    static long loadBytes(SharePage page) {
+        long bytes = page.getSerializedSize()
+                + (page.hasParked() ? ParkedPage.of(page).heapBytes() : 0);
+        for (ShareRun run : page.getRunsList()) {
+            bytes += RUN_BYTES
+                    + (long) run.getCount() * UnfinishedRecords.RECORD_BYTES
+                    + (long) run.getKeyHashesCount() * UnfinishedRecords.KEY_BYTES;
+        }
+        return bytes;
     }
 
     static SharePage encode(long number, UnfinishedRecords records) {
@@ -34,6 +49,10 @@ public final class SharePages {
             }
             previous = record;
         }
+        ParkedPage parked = records.parked.byNumber.get(number);
+        if (parked != null) {
+            page.setParked(parked.stored());
+        }
         return page.build();
     }
 
@@ -47,6 +66,7 @@ public final class SharePages {
                 && (next.member == null) == (previous.member == null)
                 && next.sizeBytes == previous.sizeBytes
                 && next.isOrdered() == previous.isOrdered()
+                && next.reopened == previous.reopened
                 && next.cause == previous.cause
                 && next.reason.equals(previous.reason);
     }
@@ -60,6 +80,7 @@ public final class SharePages {
                 .setLockId(first.lockId)
                 .setSessionLock(first.member != null)
                 .setRecordBytes(first.sizeBytes)
+                .setReopened(first.reopened)
                 .setCause(first.cause)
                 .setReason(first.reason);
     }
@@ -71,6 +92,7 @@ public final class SharePages {
                 run.getFirstOffset() + index, run.getFirstOffset(), run.getSinceMs(), keyHash, run.getRecordBytes());
         record.deliveries = run.getDeliveries();
         record.lockId = run.getLockId();
+        record.reopened = run.getReopened();
         record.cause = run.getCause();
         record.reason = run.getReason();
         return record;

@@ -6,6 +6,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 import io.flotilla.proto.internal.v1.LoadedShareState;
+import io.flotilla.proto.internal.v1.ParkedRecords;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareProgress;
@@ -30,11 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharePartition {
 
-    /** Scanning pauses at this many unfinished records. */
+    /** The most unfinished records that are resident. Further ones are parked, or not scanned. */
     public static final int UNFINISHED_MAX = 100_000;
 
-    /** Scanning stops at this many deliverable records, so that a backlog stays in the log. */
-    private static final int SCAN_AHEAD = 2_000;
+    /** So many may be resident however little memory there is, so that delivery goes on. */
+    private static final int RESIDENT_MIN = 16;
+
+    private static final int SCANNED_RECORD_BYTES = 64;
 
     /** Beyond this many pending dead letters, further ones lose the consumer's reason. */
     private static final int REASONS_MAX = 1_000;
@@ -45,6 +48,7 @@ public final class SharePartition {
     private static final int WRITE_PAGES_MAX = 500;
 
     private final UnfinishedRecords records = new UnfinishedRecords();
+    private final ParkingPolicy parking = new ParkingPolicy(records);
     private final ShareHead loadedHead;
     private final long stateEpoch;
     private final long baseEpoch;
@@ -64,6 +68,16 @@ public final class SharePartition {
 
     /** The next offset of the last write; pages describe the offsets below it. */
     private long writtenNext;
+
+    private boolean rescannedLast;
+
+    /**
+     * A page whose parked records are needed.
+     *
+     * @param offsets those to read from the log; may be empty
+     * @param limit how many records may become resident
+     */
+    public record Rescan(long page, ParkedRecords summary, NavigableSet<Long> offsets, int limit) {}
 
     private record Lock(long offset, long id) {}
 
@@ -90,6 +104,9 @@ public final class SharePartition {
                     }
                 }
             }
+            if (page.hasParked()) {
+                records.restore(ParkedPage.of(page));
+            }
         }
         records.changedPages.clear();
         released.forEach(record -> revoke(record, 0, now));
@@ -111,11 +128,66 @@ public final class SharePartition {
         return progress.getNextOffset();
     }
 
-    /** How many records to scan now, if no more than the given number may be unfinished. */
-    public int scanLimit(int unfinishedMax) {
-        return records.deliverable.size() >= SCAN_AHEAD
-                ? 0
-                : Math.max(0, Math.min(2 * SCAN_AHEAD, unfinishedMax - records.size()));
+    /**
+     * Sets the heap for resident records and for summaries, and parks what exceeds the former. Do not call it between
+     * {@link #nextRescan} and {@link #onRescanned}.
+     *
+     * @param parkedBytes 0 while the feature level does not allow parking
+     */
+    public void limitMemory(long residentBytes, long parkedBytes, EventTime now) {
+        while (revoked.size() > Math.max(RESIDENT_MIN, residentBytes / 4 / REVOKED_BYTES)) {
+            revoked.remove(revoked.keySet().iterator().next());
+        }
+        long count = (residentBytes - (long) revoked.size() * REVOKED_BYTES) / recordBytes();
+        parking.limit((int) Math.max(RESIDENT_MIN, Math.min(UNFINISHED_MAX, count)), parkedBytes, now);
+    }
+
+    private int recordBytes() {
+        return UnfinishedRecords.RECORD_BYTES + (config.orderedByKey() ? UnfinishedRecords.KEY_BYTES : 0);
+    }
+
+    /** The heap to reserve for a scan that reads so many records, and may make so many resident. */
+    public long scanBytes(int read, int admitted) {
+        return (long) read * SCANNED_RECORD_BYTES + (long) admitted * recordBytes();
+    }
+
+    /** How many records to scan now. */
+    public int scanLimit() {
+        return parking.isFull() ? 0 : parking.admissionLimit();
+    }
+
+    /**
+     * The page to scan again before any new records, if there is one. Parked records that were deliverable keep their
+     * place in line. Other pages take turns with new records, since a rescan may yield little.
+     */
+    public @Nullable Rescan nextRescan(long readableEnd, EventTime now) {
+        long dueMs = records.parked.nextDueMs();
+        int limit = Math.min(SharePages.OFFSETS, parking.admissionLimit());
+        boolean yields = rescannedLast && dueMs > 0 && nextOffset() < readableEnd && scanLimit() > 0;
+        if (dueMs > now.wallMs() || limit == 0 || yields) {
+            return null;
+        }
+        ParkedPage page = records.parked.nextDue();
+        return new Rescan(page.number(), page.stored(), page.offsetsToScan(), limit);
+    }
+
+    /** @param scanned the records at the rescan's offsets; those that the log no longer has count as lost */
+    public void onRescanned(Rescan rescan, List<ScannedRecord> scanned, EventTime now) {
+        rescannedLast = true;
+        ParkedPage page = records.parked.page(rescan.page());
+        if (!page.stored().equals(rescan.summary())) { // purged or deleted meanwhile
+            return;
+        }
+        List<ShareRecord> found = page.unpack();
+        for (ShareRecord record : found) {
+            if (record.deadlineMs <= now.wallMs() || hasBackoffOfWrongClock(record, now)) {
+                record.deadlineMs = 0;
+            }
+        }
+        scanned.forEach(record -> found.add(ShareRecord.of(record, now.wallMs())));
+        found.sort(UnfinishedRecords.BY_OFFSET);
+        progress.setLost(progress.getLost() + page.count() - found.size());
+        parking.addRescanned(page, found, rescan.limit(), now.wallMs());
     }
 
     /**
@@ -124,18 +196,20 @@ public final class SharePartition {
      * @param leaderEpoch of the last scanned batch
      */
     public void onScanned(List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now) {
+        rescannedLast = false;
         if (end > nextOffset()) {
-            for (ScannedRecord record : scanned) {
-                if (record.offset() >= nextOffset()) {
-                    add(record, now);
-                }
-            }
+            parking.addScanned(scanned.stream()
+                    .filter(record -> record.offset() >= nextOffset())
+                    .map(record -> ShareRecord.of(record, now.wallMs()))
+                    .toList());
             progress.setNextOffset(end).setScannedEpoch(leaderEpoch);
         }
     }
 
     public boolean isFinished(long offset) {
-        return offset < nextOffset() && !records.byOffset.containsKey(offset);
+        return offset < nextOffset()
+                && !records.byOffset.containsKey(offset)
+                && !records.parked.pageOf(offset).contains(offset);
     }
 
     public boolean isDeadLettering(long offset) {
@@ -147,33 +221,18 @@ public final class SharePartition {
     public boolean reopen(ScannedRecord record, EventTime now) {
         boolean finished = isFinished(record.offset());
         if (finished) { // its age and TTL start again
-            add(
-                    new ScannedRecord(
-                            record.offset(),
-                            record.batchOffset(),
-                            now.wallMs(),
-                            0,
-                            record.keyHash(),
-                            record.sizeBytes()),
-                    now);
+            var reopened = new ShareRecord(
+                    record.offset(), record.batchOffset(), now.wallMs(), record.keyHash(), record.sizeBytes());
+            reopened.reopened = parking.isEnabled();
+            records.add(reopened);
         }
         return finished;
-    }
-
-    private void add(ScannedRecord scanned, EventTime now) {
-        long sinceMs = Math.max(scanned.appendMs(), scanned.dueMs());
-        var record = new ShareRecord(
-                scanned.offset(), scanned.batchOffset(), sinceMs, scanned.keyHash(), scanned.sizeBytes());
-        if (scanned.dueMs() > now.wallMs()) {
-            records.add(record, ShareState.SHARE_STATE_WAITING, scanned.dueMs());
-        } else {
-            records.add(record, ShareState.SHARE_STATE_AVAILABLE, 0);
-        }
     }
 
     /** Forgets the offsets that the log has lost from its end, since new records will take them. */
     public void truncateTo(long logEnd) {
         List.copyOf(records.byOffset.tailMap(logEnd).values()).forEach(records::remove);
+        records.removeParkedFrom(logEnd);
         if (logEnd < nextOffset()) {
             records.onChanged(logEnd);
             progress.setNextOffset(logEnd).clearScannedEpoch();
@@ -190,7 +249,10 @@ public final class SharePartition {
                 .filter(record -> !record.isLocked())
                 .toList();
         lost.forEach(records::remove);
-        progress.setLost(progress.getLost() + lost.size() + Math.max(0, logStart - nextOffset()));
+        progress.setLost(progress.getLost()
+                + lost.size()
+                + records.removeParkedBelow(logStart)
+                + Math.max(0, logStart - nextOffset()));
         progress.setNextOffset(Math.max(logStart, nextOffset()));
     }
 
@@ -203,7 +265,7 @@ public final class SharePartition {
     public long purge(long end, int leaderEpoch) {
         List<ShareRecord> purged = List.copyOf(records.byOffset.headMap(end).values());
         purged.forEach(records::remove);
-        long count = purged.size();
+        long count = purged.size() + records.removeParkedBelow(end);
         if (end > nextOffset()) {
             count += end - nextOffset();
             progress.setNextOffset(end).setScannedEpoch(leaderEpoch);
@@ -214,7 +276,7 @@ public final class SharePartition {
 
     /** Every record below this offset is finished. */
     public long startOffset() {
-        return records.size() == 0 ? nextOffset() : records.byOffset.firstKey();
+        return Math.min(records.parked.firstOffset(), records.size() == 0 ? nextOffset() : records.byOffset.firstKey());
     }
 
     // ---- delivery ------------------------------------------------------------------------------------------------
@@ -315,7 +377,10 @@ public final class SharePartition {
     }
 
     private boolean isRepeated(LockAck ack, @Nullable ShareRecord record) {
-        if (record == null) {
+        if (record == null && records.parked.pageOf(ack.offset()).contains(ack.offset())) {
+            return records.parked.pageOf(ack.offset()).unpack().stream()
+                    .anyMatch(parked -> parked.offset == ack.offset() && isRepeated(ack, parked));
+        } else if (record == null) {
             return ack.offset() < nextOffset()
                     && (ack.action() == LockAction.ACCEPT || ack.action() == LockAction.REJECT)
                     && revoked.getOrDefault(new Lock(ack.offset(), ack.lockId()), ack.action()) == ack.action();
@@ -468,7 +533,9 @@ public final class SharePartition {
 
     /** When the next lock or wait ends, in milliseconds since the Unix epoch; Long.MAX_VALUE if there is none. */
     public long nextDeadlineMs() {
-        return Math.min(firstDeadlineMs(records.locked), firstDeadlineMs(records.waiting));
+        long residentMs = Math.min(firstDeadlineMs(records.locked), firstDeadlineMs(records.waiting));
+        long parkedMs = records.parked.nextDueMs(); // a page that is already due waits for a request or for memory
+        return parkedMs > lastTickMs ? Math.min(parkedMs, residentMs) : residentMs;
     }
 
     private static long firstDeadlineMs(NavigableSet<ShareRecord> byDeadline) {
@@ -491,16 +558,26 @@ public final class SharePartition {
 
     /** Ends the locks and back-offs that last 12 hours longer than any can, since a clock far ahead has set them. */
     private void endDeadlinesOfWrongClock(EventTime now) {
-        long backoffMsMax = Math.max(ShareGroupConfig.LOCK_MS_MAX, Math.max(config.backoffMs(), config.backoffMaxMs()));
         long latestNowMs = now.wallMs() + ShareGroupConfig.LOCK_MS_MAX;
         for (ShareRecord record : List.copyOf(records.byOffset.values())) {
             long leftMs = record.deadlineMs - latestNowMs;
             if (record.isLocked() && leftMs > ShareGroupConfig.LOCK_MS_MAX) {
                 revoke(record, 0, now);
-            } else if (record.deliveries > 0 && leftMs > backoffMsMax) {
+            } else if (hasBackoffOfWrongClock(record, now)) {
                 records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
             }
         }
+        for (ParkedPage page : records.parked.byNumber.values()) {
+            if (page.stored().getLastDeadlineMs() > latestNowMs
+                    && page.unpack().stream().anyMatch(record -> hasBackoffOfWrongClock(record, now))) {
+                records.parked.schedule(page.number(), 0);
+            }
+        }
+    }
+
+    private boolean hasBackoffOfWrongClock(ShareRecord record, EventTime now) {
+        long backoffMsMax = Math.max(ShareGroupConfig.LOCK_MS_MAX, Math.max(config.backoffMs(), config.backoffMaxMs()));
+        return record.deliveries > 0 && record.deadlineMs - now.wallMs() - ShareGroupConfig.LOCK_MS_MAX > backoffMsMax;
     }
 
     // ---- persistence ---------------------------------------------------------------------------------------------
@@ -548,7 +625,12 @@ public final class SharePartition {
         return !records.locked.isEmpty();
     }
 
-    /** An estimate. */
+    /** An estimate of the summaries' heap. */
+    public long parkedBytes() {
+        return records.parked.heapBytes();
+    }
+
+    /** An estimate, without {@link #parkedBytes}. */
     public long heapBytes() {
         return records.heapBytes()
                 + (long) revoked.size() * REVOKED_BYTES

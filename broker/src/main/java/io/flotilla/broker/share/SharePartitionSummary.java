@@ -36,6 +36,13 @@ public record SharePartitionSummary(
         int waiting = 0;
         int deadLettering = 0;
         for (SharePage page : pages) {
+            ParkedPage parked = ParkedPage.of(page).slice(0, progress.getNextOffset());
+            if (parked.count() > 0) {
+                unfinished += parked.count();
+                waiting += parked.waiting(nowMs);
+                startOffset = Math.min(startOffset, parked.firstOffset());
+                oldestMs = Math.min(oldestMs, parked.stored().getSinceMs());
+            }
             for (ShareRun run : page.getRunsList()) {
                 // After a truncation, a page can list offsets beyond the next one until it is rewritten.
                 int count = (int) Math.min(run.getCount(), progress.getNextOffset() - run.getFirstOffset());

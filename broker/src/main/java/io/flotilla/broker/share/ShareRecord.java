@@ -5,8 +5,8 @@ import io.flotilla.proto.internal.v1.ShareState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unfinished record; the fields are those of {@link ShareRun}. Only {@link UnfinishedRecords} sets the state and
- * deadline.
+ * An unfinished record; the fields are those of {@link ShareRun}. While {@link UnfinishedRecords} holds it, only that
+ * class sets the state and deadline.
  */
 final class ShareRecord {
 
@@ -20,6 +20,7 @@ final class ShareRecord {
     long deadlineMs;
     int deliveries;
     long lockId;
+    boolean reopened;
 
     /** The Kafka member that holds the lock; null for a lock with a receipt, and after a load. */
     @Nullable
@@ -34,6 +35,14 @@ final class ShareRecord {
         this.sinceMs = sinceMs;
         this.keyHash = keyHash;
         this.sizeBytes = sizeBytes;
+    }
+
+    static ShareRecord of(ScannedRecord scanned, long nowMs) {
+        long sinceMs = Math.max(scanned.appendMs(), scanned.dueMs());
+        var record = new ShareRecord(
+                scanned.offset(), scanned.batchOffset(), sinceMs, scanned.keyHash(), scanned.sizeBytes());
+        record.deadlineMs = scanned.dueMs() > nowMs ? scanned.dueMs() : 0;
+        return record;
     }
 
     boolean isLocked() {

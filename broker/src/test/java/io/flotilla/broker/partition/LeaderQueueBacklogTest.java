@@ -160,6 +160,22 @@ class LeaderQueueBacklogTest {
         assertThat(stored().unfinished()).isEqualTo(120_000);
     }
 
+    @Test
+    void nothingIsParkedOrPurgedBeforeTheFeatureLevelIsRaised() {
+        image = image.withFeatureLevel(FeatureRange.QUEUES - 1);
+        configure(Map.of("share.delivery.delay.ms", "0"));
+        produce(20_000, "a", loop.wallMs() + HOUR_MS);
+        produce(1, "a", 0);
+
+        assertThat(await(request(GROUP, 1)).locked()).isNull();
+        assertThat(queues.update(GROUP, ORDERS_0, (state, now) -> state.parkedBytes()))
+                .matches(bytes -> await(bytes) == 0);
+        assertThat(queues.purge(GROUP, PurgeRecords.getDefaultInstance())).isCompletedExceptionally();
+
+        image = image.withFeatureLevel(FeatureRange.QUEUES);
+        assertThat(offsets(receive(GROUP, 1))).containsExactly(20_000L);
+    }
+
     private void configure(Map<String, String> configs) {
         image = Cluster.change(image, new MetadataRecord.GroupConfigsSet(GROUP, configs))
                 .after();

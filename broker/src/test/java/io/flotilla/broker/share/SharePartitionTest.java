@@ -22,7 +22,7 @@ class SharePartitionTest {
         Acquisition stuck = queue.acquire(1);
 
         for (int round = 0; round < 100; round++) {
-            assertThat(queue.partition.scanLimit(SharePartition.UNFINISHED_MAX)).isGreaterThanOrEqualTo(99);
+            assertThat(queue.partition.scanLimit()).isGreaterThanOrEqualTo(99);
             queue.scanUnordered(99);
             Acquisition next = queue.acquire(1_000);
             assertThat(next.records()).hasSize(99);
@@ -307,11 +307,27 @@ class SharePartitionTest {
     }
 
     @Test
+    void readAheadGivesItsMemoryBackAndCountsAsLostIfCompactionRemovesIt() {
+        var queue = new ShareFixture();
+        queue.scanUnordered(1_000);
+
+        queue.partition.limitMemory(10_000, 10_000, queue.now());
+        assertThat(queue.partition.heapBytes()).isLessThan(10_000);
+        assertThat(SharePages.unfinishedOffsets(
+                        queue.partition.takeWrites().get(0).getPages(0)))
+                .hasSize(1_000);
+
+        int resident = queue.acquire(1_000).records().size();
+        queue.partition.onRescanned(queue.partition.nextRescan(1_000, queue.now()), List.of(), queue.now());
+        assertThat(queue.partition.takeWrites().get(0).getProgress().getLost()).isEqualTo(1_000 - resident);
+    }
+
+    @Test
     void backlogIsNotScanned() {
         var queue = new ShareFixture();
-        queue.scanUnordered(queue.partition.scanLimit(SharePartition.UNFINISHED_MAX));
+        queue.scanUnordered(queue.partition.scanLimit());
 
-        assertThat(queue.partition.scanLimit(SharePartition.UNFINISHED_MAX)).isZero();
+        assertThat(queue.partition.scanLimit()).isZero();
         assertThat(queue.partition.heapBytes()).isLessThan(1 << 20);
     }
 }
