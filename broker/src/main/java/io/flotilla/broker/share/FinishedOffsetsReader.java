@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import io.flotilla.proto.internal.v1.FinishedShareOffsets;
 import io.flotilla.proto.internal.v1.ReadFinishedOffsets;
 import io.flotilla.proto.internal.v1.ShareHead;
+import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareProgress;
+import io.flotilla.proto.internal.v1.ShareRun;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
@@ -26,10 +28,8 @@ final class FinishedOffsetsReader {
         long from = request.getFrom().getOffset();
         for (var page : stored.pages.tailMap(from / SharePages.OFFSETS).entrySet()) {
             long base = page.getKey() * SharePages.OFFSETS;
-            var bits = new BitSet();
-            SharePages.unfinishedOffsets(ShareGroupStore.parse(page.getValue()).getSharePage())
-                    .filter(offset -> offset >= from && offset < progress.getNextOffset())
-                    .forEach(offset -> bits.set((int) (offset - base)));
+            BitSet bits =
+                    unfinished(ShareGroupStore.parse(page.getValue()).getSharePage(), from, progress.getNextOffset());
             if (bits.isEmpty()) {
                 continue;
             }
@@ -39,5 +39,17 @@ final class FinishedOffsetsReader {
             result.addPagesBuilder().setBaseOffset(base).setBits(ByteString.copyFrom(bits.toByteArray()));
         }
         return result.build();
+    }
+
+    /** Does no work per record: millions can be parked, and the coordinator's writes wait meanwhile. */
+    private static BitSet unfinished(SharePage page, long from, long to) {
+        ParkedPage parked = ParkedPage.of(page);
+        BitSet bits = parked.indexes();
+        for (ShareRun run : page.getRunsList()) {
+            bits.set(parked.index(run.getFirstOffset()), parked.index(run.getFirstOffset() + run.getCount()));
+        }
+        bits.clear(0, parked.index(from));
+        bits.clear(parked.index(to), SharePages.OFFSETS);
+        return bits;
     }
 }

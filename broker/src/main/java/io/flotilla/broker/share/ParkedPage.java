@@ -52,11 +52,13 @@ record ParkedPage(long number, ParkedRecords stored) {
         return number * SharePages.OFFSETS;
     }
 
-    private int index(long offset) {
+    /** Between 0 and the page's size. */
+    int index(long offset) {
         return (int) Math.max(0, Math.min(SharePages.OFFSETS, offset - baseOffset()));
     }
 
-    private BitSet indexes() {
+    /** A copy, relative to the base offset. */
+    BitSet indexes() {
         return BitSet.valueOf(stored.getIndexes().toByteArray());
     }
 
