@@ -1,8 +1,12 @@
 package io.flotilla.client;
 
+import io.flotilla.model.record.RecordDelay;
 import io.flotilla.model.record.RecordHeader;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +46,19 @@ public record ProducerRecord(
     /** Creates a record with a UTF-8 encoded key and value. */
     public static ProducerRecord of(String topic, @Nullable String key, @Nullable String value) {
         return new ProducerRecord(topic, utf8(key), utf8(value));
+    }
+
+    /**
+     * Returns a copy that queues and other share groups deliver no earlier than this long after its append. Brokers
+     * before version 0.4.0 ignore the delay.
+     *
+     * @throws IllegalArgumentException if the delay is negative, or longer than 10 years
+     */
+    public ProducerRecord withDelay(Duration delay) {
+        List<RecordHeader> delayed = new ArrayList<>(headers);
+        delayed.removeIf(header -> header.key().equals(RecordDelay.HEADER));
+        delayed.add(RecordDelay.header(TimeUnit.MILLISECONDS.convert(delay)));
+        return new ProducerRecord(topic, partition, timestampMs, key, value, delayed);
     }
 
     private static byte @Nullable [] utf8(@Nullable String text) {

@@ -22,6 +22,7 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
+import io.flotilla.model.record.RecordDelay;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.proto.v1.ConsumedRecord;
@@ -49,6 +50,9 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     /** Smaller, because a scan of tiny records reaches its limit early and reads the rest again. */
     private static final int SCAN_BYTES = 256 << 10;
+
+    /** A scan ends after the batch that brings it to this size, since a few kilobytes can expand to 64 MiB. */
+    private static final int SCAN_UNCOMPRESSED_BYTES = 4 << 20;
 
     /** Offsets that are closer than this share a read. */
     private static final int DENSE_OFFSETS = 16;
@@ -156,16 +160,21 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         List<ScannedRecord> records = new ArrayList<>();
         long end = from;
         int leaderEpoch = 0;
+        long uncompressedBytes = 0;
         for (Batch next : batches(from, SCAN_BYTES)) {
             BatchView batch = next.view();
             leaderEpoch = batch.leaderEpoch();
             if (next.visible()) {
-                scanBatch(batch, from, limit, config, nowMs, records);
+                scanBatch(batch, from, limit, config, records);
             }
             if (records.size() == limit) {
                 return new Scan(records, records.get(limit - 1).offset() + 1, leaderEpoch);
             }
             end = batch.nextOffset();
+            uncompressedBytes += batch.uncompressedSize();
+            if (uncompressedBytes >= SCAN_UNCOMPRESSED_BYTES) {
+                break;
+            }
         }
         return new Scan(records, end, leaderEpoch);
     }
@@ -186,7 +195,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
                 if (from != null && from < end && batch.visible()) {
                     List<ScannedRecord> scanned = new ArrayList<>();
                     int limit = (int) (Objects.requireNonNull(offsets.lower(end)) - from + 1);
-                    scanBatch(batch.view(), from, limit, config, nowMs, scanned);
+                    scanBatch(batch.view(), from, limit, config, scanned);
                     scanned.stream()
                             .filter(record -> offsets.contains(record.offset()))
                             .forEach(records::add);
@@ -197,27 +206,9 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         return records;
     }
 
-    /** Decompresses only if the header does not tell the offsets, keys and due times that the group needs. */
     private static void scanBatch(
-            BatchView batch, long from, int limit, ShareGroupConfig config, long nowMs, List<ScannedRecord> target) {
+            BatchView batch, long from, int limit, ShareGroupConfig config, List<ScannedRecord> target) {
         int sizeBytes = batch.uncompressedSize() / batch.recordCount();
-        long lastDueMs = dueMs(batch, batch.maxTimestampMs(), config);
-        // A record's TTL counts from its own due time, if that is after the append.
-        boolean sameTimes = lastDueMs <= Math.min(nowMs, batch.appendTimeMs());
-        if (!config.orderedByKey() && sameTimes && batch.recordCount() == batch.lastOffsetDelta() + 1) {
-            for (long offset = Math.max(from, batch.baseOffset());
-                    offset < batch.nextOffset() && target.size() < limit;
-                    offset++) {
-                target.add(new ScannedRecord(
-                        offset,
-                        batch.baseOffset(),
-                        batch.appendTimeMs(),
-                        lastDueMs,
-                        ScannedRecord.UNORDERED,
-                        sizeBytes));
-            }
-            return;
-        }
         DecompressionLimit.run(batch, () -> {
             RecordReader record = RecordReader.of(batch);
             while (target.size() < limit && record.next()) {
@@ -227,7 +218,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
                             record.offset(),
                             batch.baseOffset(),
                             batch.appendTimeMs(),
-                            dueMs(batch, record.timestampMs(), config),
+                            dueMs(batch, record, config),
                             key == null ? ScannedRecord.UNORDERED : ScannedRecord.hash(key),
                             sizeBytes));
                 }
@@ -236,7 +227,13 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         });
     }
 
-    private static long dueMs(BatchView batch, long timestampMs, ShareGroupConfig config) {
+    /** 0 for a record that is due whatever the clock says. */
+    private static long dueMs(BatchView batch, RecordReader record, ShareGroupConfig config) {
+        long ownDelayMs = RecordDelay.of(record);
+        if (ownDelayMs != RecordDelay.NONE) {
+            return ownDelayMs == 0 ? 0 : batch.appendTimeMs() + ownDelayMs;
+        }
+        long timestampMs = record.timestampMs();
         return config.delayMs() < 0
                 ? 0
                 : LongMath.saturatedAdd(timestampMs < 0 ? batch.appendTimeMs() : timestampMs, config.delayMs());

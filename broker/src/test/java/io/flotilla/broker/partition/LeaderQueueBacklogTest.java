@@ -25,6 +25,8 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.RecordDelay;
+import io.flotilla.model.record.RecordHeader;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
@@ -144,6 +146,29 @@ class LeaderQueueBacklogTest {
         loop.pass(HOUR_MS);
         assertThat(offsets(receive(GROUP, 2))).containsExactly(0L, 1L);
         assertThat(peakBytes).isLessThanOrEqualTo(quota.limitBytes());
+    }
+
+    @Test
+    void ownDelayOfThirtyDaysOutlastsParkingAReloadAndTheTtl() {
+        configure(Map.of("share.record.ttl.ms", Long.toString(HOUR_MS)));
+        long delayMs = 30 * 24 * HOUR_MS;
+        for (int i = 0; i < 500; i++) { // the last batch, which is parked, is due first
+            List<RecordHeader> delay = List.of(RecordDelay.header(i < 499 ? 2 * delayMs : delayMs));
+            var batch = new RecordBatchBuilder(Codec.NONE, 0);
+            IntStream.range(0, 20).forEach(n -> batch.add(0, null, null, delay));
+            leader.produce(Acks.ALL, batch.build()).get();
+        }
+        produce(1, "a", 0);
+        Acquisition ready = receive(GROUP, 9);
+        assertThat(offsets(ready)).containsExactly(10_000L);
+        acknowledge(ready, LockAction.ACCEPT);
+        queues.unload(GROUP);
+
+        loop.pass(delayMs - 60_000);
+        assertThat(await(request(GROUP, 1)).locked()).isNull();
+        loop.pass(60_000);
+
+        assertThat(offsets(receive(GROUP, 99))).hasSize(20).startsWith(9_980L);
     }
 
     @Test

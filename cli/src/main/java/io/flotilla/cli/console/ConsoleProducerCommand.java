@@ -5,12 +5,16 @@ import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.ToolProperties;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerConfig;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.model.record.RecordDelay;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
@@ -20,6 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Sends each line of standard input as a record. */
@@ -66,8 +71,17 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
     @Option(names = "--sync", description = "wait for each acknowledgement before sending the next record")
     private boolean sync;
 
+    @Option(
+            names = "--delay-ms",
+            paramLabel = "MS",
+            description = "queues and other share groups deliver each record this long after its append")
+    private @Nullable Long delayMs;
+
     @Override
     public Integer call() throws IOException, CommandFailure {
+        Optional.ofNullable(delayMs).flatMap(RecordDelay::validate).ifPresent(defect -> {
+            throw new ParameterException(spec.commandLine(), "--delay-ms: " + defect);
+        });
         LineFormat format = LineFormat.of(
                 topic,
                 ToolProperties.merge(readerConfig, reading, spec.commandLine().getErr()));
@@ -83,7 +97,7 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
                 if (lines.lineNumber() == 1) {
                     warnIfUtf16(line);
                 }
-                var unused = producer.send(format.record(line, lines.lineNumber()), (done, e) -> {
+                var unused = producer.send(delayed(format.record(line, lines.lineNumber())), (done, e) -> {
                     if (e == null) {
                         sent.incrementAndGet();
                     } else {
@@ -105,6 +119,10 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
         }
         spec.commandLine().getErr().println("sent " + sent.get() + " records to " + topic);
         return 0;
+    }
+
+    private ProducerRecord delayed(ProducerRecord record) {
+        return delayMs == null ? record : record.withDelay(Duration.ofMillis(delayMs));
     }
 
     private void warnIfUtf16(byte[] firstLine) {

@@ -2,12 +2,14 @@ package io.flotilla.gateway.publish;
 
 import com.google.common.collect.Lists;
 import com.google.common.primitives.ImmutableIntArray;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.client.internal.batch.Murmur2;
 import io.flotilla.model.image.TopicSettings;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordDelay;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.Record;
@@ -31,6 +33,9 @@ final class BatchEncoder {
 
     /** Upper bound of the tag, length, offset delta and timestamp delta of a record. */
     private static final int RECORD_OVERHEAD_BYTES = 20;
+
+    /** Upper bound of the header that holds a record's delay_ms. */
+    private static final int DELAY_HEADER_BYTES = 40;
 
     /** @param batchBytesMax a larger record gets a batch of its own */
     record Layout(int partitions, int keylessPartition, int batchBytesMax) {}
@@ -81,7 +86,9 @@ final class BatchEncoder {
     private static int countThatFits(List<PublishRecord> records, ImmutableIntArray indexes, int bytesMax) {
         long bytes = BatchLayout.MAX_PREFIX_BYTES;
         for (int i = 0; i < indexes.length(); i++) {
-            bytes += RECORD_OVERHEAD_BYTES + records.get(indexes.get(i)).getSerializedSize();
+            PublishRecord record = records.get(indexes.get(i));
+            bytes +=
+                    RECORD_OVERHEAD_BYTES + record.getSerializedSize() + (record.hasDelayMs() ? DELAY_HEADER_BYTES : 0);
             if (bytes > bytesMax) {
                 return Math.max(1, i);
             }
@@ -145,6 +152,11 @@ final class BatchEncoder {
                     header.getUnknownFields().equals(none)
                             ? header
                             : header.toBuilder().setUnknownFields(none).build());
+        }
+        if (record.hasDelayMs()) {
+            content.addHeaders(Header.newBuilder()
+                    .setKey(RecordDelay.HEADER)
+                    .setValue(ByteString.copyFromUtf8(Long.toString(record.getDelayMs()))));
         }
         return content;
     }

@@ -6,14 +6,19 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.CleanupPolicy;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.record.RecordDelay;
+import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.proto.v1.TransactTopic;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /** Checks a request before any of it is sent. Throws {@link FlotillaException} with the outcome NOT_APPLIED. */
@@ -33,6 +38,7 @@ public final class PublishValidator {
             throw invalid("the request has " + count + " records; send 1 to " + RECORDS_MAX);
         }
         checkTimeout(request.getTimeoutMs());
+        checkDelays(request.getRecordsList(), image.featureLevel());
         if (request.getProducerToken().isEmpty() == request.hasSequence()) {
             throw invalid(
                     request.hasSequence()
@@ -67,6 +73,7 @@ public final class PublishValidator {
         Set<String> names = new HashSet<>();
         for (TransactTopic topic : request.getTopicsList()) {
             checkWritable(topic.getTopic(), image);
+            checkDelays(topic.getRecordsList(), image.featureLevel());
             if (!names.add(topic.getTopic())) {
                 throw invalid(TopicName.validate(topic.getTopic())
                         .orElse("topic '" + topic.getTopic() + "' is listed twice; put its records in one entry"));
@@ -83,6 +90,29 @@ public final class PublishValidator {
     private static void checkCount(String what, int count, int max) {
         if (count > max) {
             throw invalid("the request has " + count + " " + what + "; send at most " + max);
+        }
+    }
+
+    /** @param level 0 while there is no metadata, which fails later as retriable */
+    private static void checkDelays(List<PublishRecord> records, int level) {
+        for (int i = 0; i < records.size(); i++) {
+            PublishRecord record = records.get(i);
+            if (record.hasDelayMs() && level > 0 && level < FeatureRange.QUEUES) { // an older leader would ignore it
+                throw recordError(
+                        i,
+                        ErrorCode.UNSUPPORTED_VERSION,
+                        "delay_ms needs feature level " + FeatureRange.QUEUES + ", the cluster is at " + level
+                                + "; upgrade all nodes, then raise the level");
+            }
+            Optional<String> defect = RecordDelay.validate(record.getDelayMs());
+            for (Header header : record.getHeadersList()) {
+                if (defect.isEmpty() && header.getKey().equals(RecordDelay.HEADER)) {
+                    defect = RecordDelay.validate(header.getValue().asReadOnlyByteBuffer());
+                }
+            }
+            if (defect.isPresent()) {
+                throw recordError(i, ErrorCode.INVALID_RECORD, defect.get());
+            }
         }
     }
 

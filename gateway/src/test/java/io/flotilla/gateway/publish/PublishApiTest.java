@@ -9,11 +9,13 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.RecordDelay;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.SparseSequence;
 import io.flotilla.model.wire.Errors;
@@ -421,6 +423,19 @@ class PublishApiTest {
         assertThat(gateway.producerIds).isEqualTo(201);
         publishAs("User:1");
         assertThat(gateway.producerIds).isEqualTo(202);
+    }
+
+    @Test
+    void delayNeedsItsFeatureLevelAndCountsTowardsTheBatchSize() {
+        PublishRequest.Builder request = request(100, 1);
+        request.getRecordsBuilderList().forEach(record -> record.setDelayMs(RecordDelay.MS_MAX));
+        gateway.setFeatureLevel(FeatureRange.QUEUES - 1);
+
+        publish(request);
+
+        assertFailed(0, ErrorCode.UNSUPPORTED_VERSION, Outcome.NOT_APPLIED);
+        assertThat(BatchEncoder.encode(request.getRecordsList(), new BatchEncoder.Layout(1, 0, 1_024), 0))
+                .allMatch(batch -> batch.entry().remaining() <= 1_024);
     }
 
     private void publishAs(String principal) {

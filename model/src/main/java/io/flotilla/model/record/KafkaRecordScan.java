@@ -94,12 +94,20 @@ final class KafkaRecordScan {
         for (int i = 0; i < (int) count; i++) {
             long keyLength = varint();
             int key = position;
-            if (keyLength < 0 || !skip(keyLength) || !isUtf8(key, position) || !skip(varint())) {
+            if (keyLength < 0 || !skip(keyLength) || !isUtf8(key, position) || !headerValue(key)) {
                 return false;
             }
         }
         growthBytes += HEADER_GROWTH_BYTES * count;
         return true;
+    }
+
+    /** A malformed delay makes the batch irregular, so that {@link RecordScan} rejects it after its conversion. */
+    private boolean headerValue(int keyStart) {
+        boolean isDelay = RecordDelay.isKey(bytes, keyStart, position);
+        long length = varint();
+        int start = position;
+        return skip(length) && (!isDelay || RecordDelay.parse(bytes, start, position) != RecordDelay.NONE);
     }
 
     private boolean isUtf8(int from, int to) {

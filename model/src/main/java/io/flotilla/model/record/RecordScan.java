@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * One pass over the records of a produced batch, without allocation per record. Stricter than {@link RecordReader}: it
  * also refuses what protobuf libraries reject or disagree on, namely header keys that are not UTF-8, known fields of
- * another wire type, and overlong varints.
+ * another wire type, and overlong varints. It checks each {@link RecordDelay} too.
  */
 final class RecordScan {
     private static final int UNUSUAL = -1;
@@ -103,7 +103,7 @@ final class RecordScan {
         return end;
     }
 
-    /** Whether the range is exactly a run of headers with ASCII keys. */
+    /** Whether the range is exactly a run of headers with ASCII keys, and without a delay. */
     private boolean usualHeaders(int start, int limit) {
         int at = start;
         while (at < limit && bytes.get(at) == ProtobufRecordReader.HEADERS_TAG) {
@@ -113,7 +113,8 @@ final class RecordScan {
                 return false;
             }
             at = endOfField(key);
-            if (at > end || !Utf8Check.isAscii(bytes, startOfValue(key), at)) {
+            int keyStart = startOfValue(key);
+            if (at > end || !Utf8Check.isAscii(bytes, keyStart, at) || RecordDelay.isKey(bytes, keyStart, at)) {
                 return false;
             }
             if (at < end && (bytes.get(at) != ProtobufRecordReader.HEADER_VALUE_TAG || endOfField(at) != end)) {
@@ -190,13 +191,28 @@ final class RecordScan {
 
     private void header(int length, int recordEnd) {
         cursor.move(cursor.position(), cursor.position() + length);
+        boolean isDelay = false;
+        int valueStart = 0;
+        int valueLength = 0;
         while (cursor.hasMore()) {
             int tag = tag();
             switch (tag) {
-                case ProtobufRecordReader.HEADER_KEY_TAG -> checkUtf8(cursor.advance(length()), cursor.position());
-                case ProtobufRecordReader.HEADER_VALUE_TAG -> cursor.advance(length());
+                case ProtobufRecordReader.HEADER_KEY_TAG -> {
+                    int keyStart = cursor.advance(length());
+                    checkUtf8(keyStart, cursor.position());
+                    isDelay = RecordDelay.isKey(bytes, keyStart, cursor.position());
+                }
+                case ProtobufRecordReader.HEADER_VALUE_TAG -> {
+                    valueLength = length();
+                    valueStart = cursor.advance(valueLength);
+                }
                 default -> skipUnknown(tag, ProtobufRecordReader.HEADER_VALUE_TAG);
             }
+        }
+        if (isDelay) {
+            RecordDelay.validate(bytes.slice(valueStart, valueLength)).ifPresent(defect -> {
+                throw CorruptBatchException.records(defect);
+            });
         }
         cursor.move(cursor.position(), recordEnd);
     }

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.gateway.publish.PublishValidator;
+import io.flotilla.model.record.RecordDelay;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
@@ -30,7 +31,7 @@ final class PublishParser {
     private static final List<String> TRANSACTION_FIELDS =
             List.of("transactional_id", "sequence", "topics", "ack_tokens", "timeout_ms");
     private static final List<String> RECORD_FIELDS =
-            List.of("key", "value", "key_base64", "value_base64", "headers", "partition", "timestamp_ms");
+            List.of("key", "value", "key_base64", "value_base64", "headers", "partition", "timestamp_ms", "delay_ms");
     private static final List<String> HEADER_FIELDS = List.of("key", "value", "value_base64");
 
     private final BodyParser parser;
@@ -130,6 +131,7 @@ final class PublishParser {
                     case "value", "value_base64" -> record.setValue(bytes(name, record.hasValue()));
                     case "headers" -> headers(record);
                     case "partition" -> record.setPartition((int) parser.integer(Integer.MAX_VALUE));
+                    case "delay_ms" -> record.setDelayMs(parser.integer(RecordDelay.MS_MAX));
                     default -> record.setTimestampMs(parser.integer(Long.MAX_VALUE));
                 }
             });
