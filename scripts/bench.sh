@@ -11,6 +11,7 @@
 #        bench.sh backlog [--kafka-client] [--nice-consumers] [--backlog-mib N] [--warm-up S] [--base-port PORT]
 #        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
+#        bench.sh queue-latency [--delayed N] [--blocked N] [--nodes N] [--warm-up S] [--duration S]
 #        bench.sh kv [SERVICE...] [--rounds N] [--warm-up S] [--duration S] [--writers N] [--flame-graph DIR]
 #
 #   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
@@ -32,6 +33,8 @@
 #                     installs RabbitMQ in bench/target/rabbitmq; without it, RabbitMQ is skipped. Defaults: 3 rounds
 #                     (at most 100) of 3 s (60) after 60 s (300) of warm-up, 6 consumers (100), a prefetch of 500
 #                     (2000), and for heap a backlog of 10000000 records (100000 to 1000000000)
+#   queue-latency     measure a ready job's latency in a 512 MiB heap: alone, behind 5000000 delayed jobs, and behind
+#                     1000000 jobs of a blocked key (default: 3 nodes, 6 s per phase after 40 s of warm-up)
 #   kv                measure and print the key-value table. SERVICE is flotilla, etcd or zookeeper (default: all).
 #                     Unpacks Debian's etcd, and downloads ZooKeeper, into bench/target/kv
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
@@ -78,7 +81,7 @@ if [ "$1" = list ] || [ "$1" = report ]; then
 fi
 command -v ss >/dev/null || ensure_debian_packages iproute2 >&2
 with_kafka=true
-case $1 in backlog | gateway | machine | kv) with_kafka=false ;; esac
+case $1 in backlog | gateway | machine | kv | queue-latency) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
 if $with_kafka && ! [ "$target/kafka/complete" -nt "$FLOTILLA_ROOT/bench/kafka/pom.xml" ]; then
   say "fetching Kafka's jars into $target/kafka"
@@ -193,6 +196,6 @@ case $1 in
   table | queues) table "$@" ;;
   backlog) on_slow_disk bench "$@" "${paths[@]}" ;;
   kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
-  failover | gateway | machine) bench "$@" "${paths[@]}" ;;
+  failover | gateway | machine | queue-latency) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;
 esac

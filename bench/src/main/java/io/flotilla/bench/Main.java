@@ -8,6 +8,7 @@ import io.flotilla.bench.workload.GatewayCommand;
 import io.flotilla.bench.workload.KvBenchCommand;
 import io.flotilla.bench.workload.ListCommand;
 import io.flotilla.bench.workload.MachineCommand;
+import io.flotilla.bench.workload.QueueLatencyCommand;
 import io.flotilla.bench.workload.QueuesCommand;
 import io.flotilla.bench.workload.RunCommand;
 import io.flotilla.bench.workload.TableCommand;
@@ -30,6 +31,7 @@ import picocli.CommandLine.ParameterException;
             GatewayCommand.class,
             BacklogCommand.class,
             QueuesCommand.class,
+            QueueLatencyCommand.class,
             KvBenchCommand.class,
             MachineCommand.class,
             ReportCommand.class,

@@ -47,6 +47,11 @@ final class ClusterOptions {
         return jvmOptions;
     }
 
+    /** Sets the heap of later JVMs, unless --jvm-option does. */
+    void useHeap(int mib) {
+        jvmOptions.addAll(0, List.of("-Xms" + mib + "m", "-Xmx" + mib + "m"));
+    }
+
     Path work() {
         return work;
     }
