@@ -13,6 +13,8 @@ import io.flotilla.broker.log.PartitionLog;
 import io.flotilla.broker.log.ShareRetention.Progress;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.LogDirectory;
+import io.flotilla.broker.metadata.SimulatedLoop;
+import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
@@ -21,7 +23,6 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.RecordReader;
-import io.flotilla.model.time.SystemClock;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -42,6 +43,7 @@ class ShareRetentionTest {
     private final Map<String, String> configs = new HashMap<>(
             Map.of("retention.share.groups", "jobs", "partition.max.bytes", "64000", "retention.ms", "-1"));
     private final LogDirectory directory = open();
+    private final SimulatedLoop clock = new SimulatedLoop().pass(2_000);
     private PartitionLog log;
     private Runnable duringCleaning = () -> {};
     private final LogCleaner cleaner = new LogCleaner(
@@ -51,7 +53,7 @@ class ShareRetentionTest {
                 duringCleaning.run();
                 return true;
             },
-            new SystemClock());
+            clock);
 
     ShareRetentionTest() {
         directory.create(Map.of(ID, "jobs"));
@@ -140,6 +142,23 @@ class ShareRetentionTest {
         removeFinished();
 
         assertThat(offsets()).contains(0L, 7L).doesNotContain(6L);
+    }
+
+    @Test
+    void failedCleaningIsRetriedOnlyAfterAPause() {
+        append(100, 0);
+        finishAllBut(List.of(0L));
+        duringCleaning = () -> {
+            throw new DiskException(DiskException.Kind.IO, "bad sector");
+        };
+        assertThat(cleaner.removeFinished()).isZero();
+        duringCleaning = () -> {};
+
+        clock.pass(1_000);
+        assertThat(cleaner.removeFinished()).isZero();
+
+        clock.pass(30_000);
+        assertThat(cleaner.removeFinished()).isOne();
     }
 
     @Test

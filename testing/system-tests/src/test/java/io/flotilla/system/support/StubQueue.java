@@ -43,13 +43,17 @@ public final class StubQueue implements AutoCloseable {
 
     /** Creates the topic with one partition, but not the dead-letter topic. */
     public StubQueue(InProcessCluster cluster, String name) {
+        this(cluster, new NewTopic(name, 1, 1));
+    }
+
+    public StubQueue(InProcessCluster cluster, NewTopic topic) {
         this.cluster = cluster;
-        this.name = name;
+        this.name = topic.name();
         this.deadLetterTopic = name + "-dead";
         this.channel = Grpc.newChannelBuilder(cluster.address(1), InsecureChannelCredentials.create())
                 .build();
         this.stub = StreamServiceGrpc.newBlockingStub(channel).withWaitForReady();
-        cluster.createTopic(new NewTopic(name, 1, 1));
+        cluster.createTopic(topic);
         configure("errors.deadletterqueue.topic.name", deadLetterTopic);
     }
 
