@@ -96,7 +96,7 @@ record QueueDeletion(QueueCall call) {
         return QueueCall.recover(
                 call.retry(
                         "the coordinator of group '" + group + "'",
-                        () -> call.shares().delete(request, call.caller())),
+                        () -> call.shares().deleteWithQueue(request, call.caller())),
                 ErrorCode.GROUP_ID_NOT_FOUND,
                 DeleteShareGroupResponse.getDefaultInstance());
     }

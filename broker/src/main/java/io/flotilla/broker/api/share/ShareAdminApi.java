@@ -23,6 +23,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
@@ -207,6 +208,14 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
 
     public CompletableFuture<DeleteShareGroupResponse> delete(DeleteShareGroupRequest request, CallContext caller) {
         check(request.getGroup(), DELETE, caller);
+        image().topics().byName().keySet().forEach(topic -> checkNotRetained(request.getGroup(), topic, caller));
+        return deleteWithQueue(request, caller);
+    }
+
+    /** Deletes the group even if a topic is retained for it. The caller deletes that topic too. */
+    public CompletableFuture<DeleteShareGroupResponse> deleteWithQueue(
+            DeleteShareGroupRequest request, CallContext caller) {
+        check(request.getGroup(), DELETE, caller);
         return change(
                 caller,
                 request,
@@ -226,6 +235,7 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
             try {
                 PartitionId id = readable(start.getTopic(), start.getPartition(), caller);
                 checkRange("the offset", start.getOffset(), Long.MAX_VALUE);
+                checkNotRetained(request.getGroup(), start.getTopic(), caller);
                 reset.addOffsets(ShareGroups.position(id, start.getOffset()));
             } catch (FlotillaException e) {
                 result.setError(Errors.toMessage(e.error()));
@@ -248,8 +258,9 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
         for (int i = 0; i < request.getTopicsCount(); i++) {
             ShareOffsetsResult.Builder result = response.addResultsBuilder();
             try {
-                topics.put(
-                        i, Ids.bytes(readable(request.getTopics(i), 0, caller).topic()));
+                PartitionId first = readable(request.getTopics(i), 0, caller);
+                checkNotRetained(request.getGroup(), request.getTopics(i), caller);
+                topics.put(i, Ids.bytes(first.topic()));
             } catch (FlotillaException e) {
                 result.setError(Errors.toMessage(e.error()));
             }
@@ -327,6 +338,25 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
                                         .orElse("topic '" + name + "' does not exist, or has no partition "
                                                 + partition))
                         .exception());
+    }
+
+    /**
+     * Replicas remove what such a group has finished at any time, so a finished record must stay finished. A forward
+     * reset would discard jobs without counting them, including future ones if it passes the log end.
+     */
+    private void checkNotRetained(String group, String topic, CallContext caller) {
+        if (image().topics()
+                .named(topic)
+                .filter(found -> Queues.retainingGroups(found.configs()).contains(group))
+                .isPresent()) {
+            String named = authorizer.mayDescribeTopic(caller, topic) ? "topic '" + topic + "'" : "a topic";
+            throw FlotillaError.notApplied(
+                            ErrorCode.POLICY_VIOLATION,
+                            "share group '" + group + "' cannot be reset or deleted while it is in the"
+                                    + " retention.share.groups of " + named + "; purge or delete a queue with flotilla"
+                                    + " queues, replay with another group, or remove the group from that config")
+                    .exception();
+        }
     }
 
     private static void checkRange(String what, long value, long max) {
