@@ -203,8 +203,11 @@ final class LogDirectories implements AutoCloseable {
             writers.add(cleaning);
             cleaning.scheduleWithFixedDelay(
                     cleaner::cleanDirtyLogs, config.backoffMs(), config.backoffMs(), TimeUnit.MILLISECONDS);
-            var unused = cleaning.scheduleWithFixedDelay(cleaner::removeFinished, 1, 1, TimeUnit.SECONDS);
         }
+        // On its own thread, or a long compaction of another topic would let queues fill up.
+        ScheduledExecutorService queues = threads.single("queue-cleaner");
+        writers.add(queues);
+        var unused = queues.scheduleWithFixedDelay(cleaner::removeFinished, 1, 1, TimeUnit.SECONDS);
     }
 
     private void add(Path path, NodeConfig config, NodeThreads threads, Consumer<DiskException> onFailure) {

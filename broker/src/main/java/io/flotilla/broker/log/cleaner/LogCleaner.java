@@ -10,6 +10,7 @@ import io.flotilla.model.time.Clock;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +29,8 @@ public final class LogCleaner {
     /** File positions are ints. The margin is for a trailing filler batch. */
     private static final int CLEANED_BYTES_MAX = Integer.MAX_VALUE - (1 << 10);
 
+    private static final long REMOVAL_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final List<LogDirectory> directories;
     private final CleanerTask.Limits limits;
     private final CleanerThrottler throttler;
@@ -35,6 +38,9 @@ public final class LogCleaner {
 
     /** Directories whose lack of space has been logged. */
     private final Set<LogDirectory> waiting = ConcurrentHashMap.newKeySet();
+
+    /** When {@link #removeFinished()} failed, for the partitions that are backing off. */
+    private final Map<PartitionId, Long> removalFailedNanos = new ConcurrentHashMap<>();
 
     /** @param keyBytes offset map memory per cleaner thread */
     public LogCleaner(List<LogDirectory> directories, long keyBytes, CleanerThrottler throttler, Clock clock) {
@@ -79,17 +85,20 @@ public final class LogCleaner {
      * cleanings. Cheap if there are none.
      */
     public int removeFinished() {
+        removalFailedNanos.values().removeIf(failedNanos -> clock.nanos() - failedNanos >= REMOVAL_BACKOFF_NANOS);
         int done = 0;
         for (var directory : directories) {
             for (var each : directory.openLogs().entrySet()) {
                 var log = each.getValue();
                 boolean may = log.shareRetention().excessBytes() > 0
+                        && !removalFailedNanos.containsKey(each.getKey())
                         && log.corruption() == null
                         && !directory.health().isOffline();
                 if (may && log.compaction().claim()) {
                     try {
                         done += removeFinished(directory, each.getKey(), log) ? 1 : 0;
                     } catch (DiskException | CorruptLogException e) {
+                        removalFailedNanos.put(each.getKey(), clock.nanos());
                         failed(each.getKey(), log, e);
                     } finally {
                         log.compaction().unclaim();
@@ -120,7 +129,8 @@ public final class LogCleaner {
                     mib(report.bytesAfter()));
         } else if (report.end() == CleanerStats.Outcome.NO_SPACE) {
             warnNoSpace(new LogToClean(directory, id, log, claim, range));
-        } else {
+        } else if (report.end() != CleanerStats.Outcome.LOG_CHANGED) {
+            removalFailedNanos.put(id, clock.nanos());
             logResult(id, report, 0);
         }
         return report.isProgress();
