@@ -146,7 +146,8 @@ final class BrokerServices {
                 configs(base.config),
                 base.clock,
                 base.security.authorizer(),
-                shares.admin::topicsOf);
+                shares.admin::topicsOf,
+                shares.router::toCoordinator);
     }
 
     /** @param own the services that calls to this broker reach, in process */

@@ -34,9 +34,11 @@ import org.slf4j.LoggerFactory;
 public final class RetentionPoller {
     public static final long INTERVAL_MS = 1_000;
 
+    /** The most pages with unfinished records in one response. */
+    public static final int PAGES_MAX = 16_384;
+
     private static final Logger LOG = LoggerFactory.getLogger(RetentionPoller.class);
     private static final int IN_FLIGHT_MAX = 32;
-    private static final int PAGES_MAX = 16_384;
     private static final int PAGE_HEAP_BYTES = 256;
 
     /** The pause between the polls of a replica that is not short of space. */
@@ -85,6 +87,14 @@ public final class RetentionPoller {
             due.sort(Comparator.comparing(Partition::id));
             loop.execute(() -> enqueue(due));
         }
+    }
+
+    public static FinishedOffsets decode(FinishedShareOffsets response) {
+        Map<Long, BitSet> pages = new HashMap<>();
+        response.getPagesList()
+                .forEach(page -> pages.put(
+                        page.getBaseOffset(), BitSet.valueOf(page.getBits().toByteArray())));
+        return new FinishedOffsets(response.getEndOffset(), pages);
     }
 
     private static boolean needsPages(Partition replica) {
@@ -150,11 +160,7 @@ public final class RetentionPoller {
         private FinishedOffsets onResponse(String group, FinishedShareOffsets response) {
             progress.add(new Progress(group, response.getScannedEpoch(), response.getLeaderEpoch()));
             pauseNanos += response.getPagesCount() * PAGE_PAUSE_NANOS;
-            Map<Long, BitSet> pages = new HashMap<>();
-            response.getPagesList()
-                    .forEach(page -> pages.put(
-                            page.getBaseOffset(), BitSet.valueOf(page.getBits().toByteArray())));
-            return new FinishedOffsets(response.getEndOffset(), pages);
+            return decode(response);
         }
 
         private void complete(FinishedOffsets finished) {

@@ -23,7 +23,7 @@ final class DigestCollector {
 
     /** If the replica could not be read, its digest holds the error. */
     record BrokerDigest(int brokerId, DigestReplicaResponse digest) {
-        private BrokerDigest withMore(boolean more) {
+        BrokerDigest withMore(boolean more) {
             return new BrokerDigest(brokerId, digest.toBuilder().setMore(more).build());
         }
     }
@@ -101,7 +101,7 @@ final class DigestCollector {
                 .toList());
     }
 
-    private static BrokerDigest failed(int broker, FlotillaError error) {
+    static BrokerDigest failed(int broker, FlotillaError error) {
         return new BrokerDigest(
                 broker,
                 DigestReplicaResponse.newBuilder()

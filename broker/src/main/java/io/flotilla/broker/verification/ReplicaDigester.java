@@ -1,6 +1,8 @@
 package io.flotilla.broker.verification;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.log.FinishedOffsets;
 import io.flotilla.broker.log.cleaner.OffsetMap;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.log.segment.DecompressionLimit;
@@ -8,6 +10,7 @@ import io.flotilla.broker.log.segment.LogCorruption;
 import io.flotilla.broker.log.segment.LogSlice;
 import io.flotilla.broker.log.segment.LogTruncatedException;
 import io.flotilla.broker.partition.request.DigestRange;
+import io.flotilla.broker.queue.RetentionPoller;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -20,10 +23,12 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.FinishedShareOffsets;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Iterator;
+import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +50,20 @@ public final class ReplicaDigester {
      * @param bytesMax a digest of stored bytes stops after the batch that reaches this size; 0 for no limit
      */
     public static DigestReplicaResponse of(DigestRange range, long bytesMax) {
-        Digest digest = range.compacted() ? new LastRecords(range) : new StoredBatches(bytesMax);
+        return run(range, range.compacted() ? new LastRecords(range) : new StoredBatches(bytesMax));
+    }
+
+    /**
+     * Digests the records that one of the groups has not finished, which no cleaner removes. Throws like {@link #of}.
+     */
+    public static DigestReplicaResponse ofUnfinished(DigestRange range, List<FinishedShareOffsets> groups) {
+        FinishedOffsets finished = groups.stream()
+                .map(RetentionPoller::decode)
+                .reduce(FinishedOffsets.ALL, (left, right) -> left.intersect(right, Integer.MAX_VALUE));
+        return run(range, new Unfinished(range, finished));
+    }
+
+    private static DigestReplicaResponse run(DigestRange range, Digest digest) {
         long end;
         try {
             if (digest instanceof LastRecords last) {
@@ -111,6 +129,49 @@ public final class ReplicaDigester {
                     || (TransactionalProducerIds.contains(batch.producerId()) && !batch.isTransactional());
             sha256.update(batch.entry());
             return bytesMax <= 0 || bytes < bytesMax;
+        }
+    }
+
+    private static final class Unfinished extends Digest {
+        private final DigestRange range;
+        private final FinishedOffsets finished;
+
+        Unfinished(DigestRange range, FinishedOffsets finished) {
+            this.range = range;
+            this.finished = finished;
+        }
+
+        @Override
+        boolean add(BatchView batch) {
+            return finished.unfinishedIn(batch.baseOffset(), batch.nextOffset()) == 0
+                    || DecompressionLimit.run(batch, () -> addRecords(RecordReader.of(batch)));
+        }
+
+        private boolean addRecords(RecordReader records) {
+            while (records.next()) {
+                long offset = records.offset();
+                if (offset >= range.startOffset() && offset < range.endOffset() && !finished.contains(offset)) {
+                    count++;
+                    sha256.update(Longs.toByteArray(offset));
+                    sha256.update(Longs.toByteArray(records.timestampMs()));
+                    sha256.update(Longs.toByteArray(records.headerCount()));
+                    addField(records.key());
+                    addField(records.value());
+                    records.forEachHeader((key, value) -> {
+                        addField(key);
+                        addField(value);
+                    });
+                }
+            }
+            return true;
+        }
+
+        private void addField(@Nullable ByteBuffer field) {
+            sha256.update(Longs.toByteArray(field == null ? -1 : field.remaining()));
+            if (field != null) {
+                bytes += field.remaining();
+                sha256.update(field);
+            }
         }
     }
 

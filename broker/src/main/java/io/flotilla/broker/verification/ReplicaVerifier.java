@@ -7,10 +7,13 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.ReplicaDigest;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
@@ -18,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -26,11 +30,14 @@ public final class ReplicaVerifier {
     private static final long LOG_START = -1;
     private static final long HIGH_WATERMARK = -1;
 
-    private final DigestCollector digests;
+    private final ComparableDigests digests;
     private final Supplier<MetadataImage> image;
 
-    public ReplicaVerifier(PeerClient peers, Supplier<MetadataImage> image) {
-        this.digests = new DigestCollector(peers, image);
+    public ReplicaVerifier(
+            PeerClient peers,
+            Supplier<MetadataImage> image,
+            Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
+        this.digests = new ComparableDigests(new DigestCollector(peers, image), shareCoordinator);
         this.image = image;
     }
 
@@ -59,8 +66,7 @@ public final class ReplicaVerifier {
                     .setEndOffset(HIGH_WATERMARK)
                     .setBytesMax(request.getPartitionBytesMax())
                     .build();
-            comparisons.add(digests.of(
-                            state.replicaIds(), params, digests.peers().remainingMs(caller))
+            comparisons.add(digests.of(state.replicaIds(), params, Queues.retainingGroups(topic.configs()), caller)
                     .thenApply(responses -> responses.stream()
                             .map(result -> view(number, result))
                             .toList()));

@@ -3,6 +3,7 @@ package io.flotilla.broker.verification;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.log.RestartableLog;
 import io.flotilla.broker.log.segment.CorruptLogException;
 import io.flotilla.broker.partition.request.DigestRange;
@@ -14,9 +15,11 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.FinishedShareOffsets;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -93,6 +96,36 @@ class ReplicaDigesterTest {
         append(one, BatchRewrite.filler(BatchView.at(batch("c", "d"), 0), 1));
         assertThat(digest(one, 0, 2).getCleaned()).isFalse();
         assertThat(digest(one, 0, 4).getCleaned()).isTrue();
+    }
+
+    @Test
+    void digestOfUnfinishedRecordsIgnoresOnlyWhatEveryGroupHasFinished() {
+        ByteBuffer whole = batch("a", "b", "c");
+        append(one, whole);
+        append(
+                other,
+                BatchRewrite.retainRecords(
+                        BatchView.at(whole, 0), BitSet.valueOf(new byte[] {0b010}), BatchRewrite.NO_HORIZON));
+        append(one, batch("d"));
+        append(other, batch("e"));
+
+        assertThat(unfinished(one, 0b0010).getBatches()).isOne();
+        assertThat(unfinished(one, 0b0010)).isEqualTo(unfinished(other, 0b0010));
+        assertThat(unfinished(one, 0b0010, 0b0100).getSha256())
+                .isNotEqualTo(unfinished(other, 0b0010, 0b0100).getSha256());
+        assertThat(unfinished(one, 0b1000).getSha256())
+                .isNotEqualTo(unfinished(other, 0b1000).getSha256());
+    }
+
+    /** Digests offsets 0 to 3, given each group's bitmap of the unfinished ones. */
+    private static DigestReplicaResponse unfinished(RestartableLog of, int... bitmaps) {
+        List<FinishedShareOffsets> groups = new ArrayList<>();
+        for (int bits : bitmaps) {
+            var group = FinishedShareOffsets.newBuilder().setEndOffset(4);
+            group.addPagesBuilder().setBits(ByteString.copyFrom(new byte[] {(byte) bits}));
+            groups.add(group.build());
+        }
+        return ReplicaDigester.ofUnfinished(new DigestRange(of.log().view(), 0, 4, false), groups);
     }
 
     @Test

@@ -32,15 +32,19 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
+import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.ReplicaDigest;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +52,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class ReplicaVerifierTest {
-    private final MetadataImage image =
+    private final Queue<CompletableFuture<ShareResponse>> coordinator = new ArrayDeque<>();
+    private MetadataImage image =
             change(threeBrokers(), orders(led(1, 0, 0), led(2, 0, 0))).after();
     private final SimulatedLoop loop = new SimulatedLoop();
     private final Map<Integer, Replica> replicas = new TreeMap<>();
@@ -72,7 +77,8 @@ class ReplicaVerifierTest {
                     new StaticBrokerConfig(1, List.of(), List.of()),
                     loop,
                     Authorizer.DISABLED,
-                    group -> CompletableFuture.completedFuture(Set.of())),
+                    group -> CompletableFuture.completedFuture(Set.of()),
+                    request -> coordinator.remove()),
             "CLIENT",
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());
@@ -84,6 +90,9 @@ class ReplicaVerifierTest {
         final long start;
         final long end;
         String suffix = "same";
+        /** The replica has removed records below this offset. */
+        long cleanedEnd;
+
         boolean more;
         FlotillaError error;
 
@@ -101,10 +110,15 @@ class ReplicaVerifierTest {
             }
             long from = request.getStartOffset() < 0 ? start : request.getStartOffset();
             long to = request.getEndOffset() < 0 ? end : request.getEndOffset();
+            boolean cleaned = cleanedEnd
+                    > (request.getFinishedCount() == 0
+                            ? 0
+                            : request.getFinished(0).getEndOffset());
             response.onNext(DigestReplicaResponse.newBuilder()
                     .setStartOffset(from)
                     .setEndOffset(to)
-                    .setSha256(ByteString.copyFromUtf8(from + ".." + to + suffix))
+                    .setSha256(ByteString.copyFromUtf8(from + ".." + to + (cleaned ? "cleaned" : suffix)))
+                    .setCleaned(cleaned)
                     .setMore(more && request.getBytesMax() > 0)
                     .build());
             response.onCompleted();
@@ -198,6 +212,60 @@ class ReplicaVerifierTest {
         ListenableFuture<?> absent = admin.verifyReplicas(
                 VerifyReplicasRequest.newBuilder().setTopic("absent").build());
         assertThat(failure(absent).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+
+    @Test
+    void queueIsComparedWithoutFinishedRecordsEvenIfMoreFinishMeanwhile() throws Exception {
+        queueWithOneReplicaCleanedTo(50);
+        replicas.values().forEach(replica -> replica.more = true);
+        finish(40, 50);
+
+        var request = VerifyReplicasRequest.newBuilder()
+                .setTopic("orders")
+                .addPartitions(0)
+                .setPartitionBytesMax(1_000);
+
+        assertThat(admin.verifyReplicas(request.build()).get().getDigestsList())
+                .allMatch(ReplicaDigest::getMore)
+                .extracting(digest -> digest.getSha256().toStringUtf8())
+                .containsOnly("0..90same");
+    }
+
+    @Test
+    void replicaOfAQueueThatLacksAnUnfinishedRecordDiffers() throws Exception {
+        queueWithOneReplicaCleanedTo(50);
+        finish(40, 40, 40);
+
+        assertThat(verify(0).get().getDigestsList())
+                .extracting(digest -> digest.getSha256().toStringUtf8())
+                .containsExactly("0..90same", "0..90cleaned", "0..90same");
+    }
+
+    @Test
+    void cleanedQueueWithoutACoordinatorReturnsTheError() throws Exception {
+        queueWithOneReplicaCleanedTo(50);
+        var error = FlotillaError.notApplied(ErrorCode.NOT_COORDINATOR, "no leader");
+        coordinator.add(CompletableFuture.failedFuture(error.exception()));
+
+        assertThat(verify(0).get().getDigestsList())
+                .extracting(digest -> Errors.ofMessage(digest.getError()))
+                .containsOnly(error);
+    }
+
+    private void queueWithOneReplicaCleanedTo(long offset) {
+        var topic = image.topics().named("orders").orElseThrow();
+        image = image.withTopics(
+                image.topics().with(topic.withConfig("retention.share.groups", Optional.of("orders"))));
+        replicas(new Replica(0, 90), new Replica(0, 90), new Replica(0, 90));
+        replicas.get(2).cleanedEnd = offset;
+    }
+
+    private void finish(long... ends) {
+        for (long end : ends) {
+            var response = ShareResponse.newBuilder();
+            response.getFinishedBuilder().setEndOffset(end);
+            coordinator.add(CompletableFuture.completedFuture(response.build()));
+        }
     }
 
     private void replicas(Replica... inOrder) {

@@ -24,6 +24,8 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.GetTrafficResponse;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AddControllerRequest;
 import io.flotilla.proto.v1.AddControllerResponse;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -100,9 +102,10 @@ public final class AdminApi {
             StaticBrokerConfig configs,
             Clock clock,
             Authorizer authorizer,
-            Function<String, CompletableFuture<Set<String>>> shareTopics) {
+            Function<String, CompletableFuture<Set<String>>> shareTopics,
+            Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.deadLetters = new DeadLetterConfigs(authorizer, image, shareTopics);
-        this.operations = new AdminOperations(controller, revisions, peers, image, configs, clock);
+        this.operations = new AdminOperations(controller, revisions, peers, image, configs, clock, shareCoordinator);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }

@@ -17,6 +17,8 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.GetTrafficResponse;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AddControllerRequest;
 import io.flotilla.proto.v1.AddControllerResponse;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -92,7 +94,8 @@ final class AdminOperations {
             PeerClient peers,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
-            Clock clock) {
+            Clock clock,
+            Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.controller = controller;
         this.revisions = revisions;
         this.image = image;
@@ -100,7 +103,7 @@ final class AdminOperations {
         this.deletesTopics = configs.settings().stream()
                 .noneMatch(setting -> setting.key().equals("delete.topic.enable")
                         && setting.value().equals("false"));
-        this.verifier = new ReplicaVerifier(peers, image);
+        this.verifier = new ReplicaVerifier(peers, image, shareCoordinator);
         this.deletion = new DeleteRecordsHandler(peers, image, clock);
         this.logDirs = new DescribeLogDirsHandler(peers, image);
         this.logDirMoves = new AlterReplicaLogDirsHandler(peers, image);

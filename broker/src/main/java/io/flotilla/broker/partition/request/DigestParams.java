@@ -27,11 +27,6 @@ public record DigestParams(long startOffset, long endOffset, int leaderEpoch) {
         long limit = log.compaction().isEnabled() ? log.lastStableOffset(highWatermark) : highWatermark;
         if (endOffset < 0) { // the log start may have passed the caller's continuation offset
             long start = Math.max(startOffset, log.logStart());
-            if (log.shareRetention().cleansFinished()) { // each replica removes them from rolled segments on its own
-                var segments = log.view().extents();
-                start = Math.max(
-                        start, Math.min(limit, segments.get(segments.size() - 1).baseOffset()));
-            }
             return new DigestRange(
                     log.view(), start, Math.max(start, limit), log.compaction().isEnabled());
         }

@@ -155,7 +155,9 @@ public final class ReplicationService {
                 .find(id)
                 .digestRange(new DigestParams(request.getStartOffset(), request.getEndOffset(), leaderEpoch), reply);
         return reply.future()
-                .thenCompose(range -> onDiskExecutor(() -> ReplicaDigester.of(range, request.getBytesMax())));
+                .thenCompose(range -> onDiskExecutor(() -> request.getFinishedCount() > 0
+                        ? ReplicaDigester.ofUnfinished(range, request.getFinishedList())
+                        : ReplicaDigester.of(range, request.getBytesMax())));
     }
 
     /**

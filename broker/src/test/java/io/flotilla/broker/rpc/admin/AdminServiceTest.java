@@ -99,7 +99,8 @@ public class AdminServiceTest {
                             List.of(new StaticBrokerConfig.Setting("retention.ms", "60000", true))),
                     loop,
                     Authorizer.DISABLED,
-                    group -> CompletableFuture.completedFuture(Set.of())),
+                    group -> CompletableFuture.completedFuture(Set.of()),
+                    request -> new CompletableFuture<>()),
             "CLIENT",
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());
