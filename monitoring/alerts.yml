@@ -127,6 +127,13 @@ groups:
         annotations:
           summary: "Share group {{ $labels.group }} has lost or dropped records of {{ $labels.topic }}"
           runbook: docs/operate/monitoring.md#discarded-queue-records
+      - alert: FlotillaQueueFilling
+        expr: max by (job, topic) (flotilla_partition_max_bytes_ratio) > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A partition of {{ $labels.topic }} is {{ $value | humanizePercentage }} full; at 100% it rejects new records"
+          runbook: docs/operate/monitoring.md#full-queue
       - alert: FlotillaOldTransaction
         expr: flotilla_oldest_transaction_age_seconds > 900
         for: 1m

@@ -50,6 +50,20 @@ tests:
               summary: Share group g has not finished a record of t for over 15 minutes
               runbook: docs/operate/monitoring.md#old-queue-record
       - {eval_time: 31m, alertname: FlotillaOldQueueRecord, exp_alerts: []}
+  - name: a queue fills up, and is purged
+    interval: 1m
+    input_series:
+      - series: flotilla_partition_max_bytes_ratio{topic="t"}
+        values: 0.5x4 0.9x4 0.5x4
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: FlotillaQueueFilling
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: t}
+            exp_annotations:
+              summary: A partition of t is 90% full; at 100% it rejects new records
+              runbook: docs/operate/monitoring.md#full-queue
+      - {eval_time: 11m, alertname: FlotillaQueueFilling, exp_alerts: []}
   - name: a dead-letter topic is missing, and then too small for a record
     interval: 1m
     input_series:

@@ -68,7 +68,7 @@ after(() => cluster.close());
 
 test("the queue panels show held, retried, dead-lettered, dropped and lost records", async () => {
   await cluster.api("topics", { name: "jobs", partitions: 1 });
-  const configs = { "errors.deadletterqueue.group.enable": "true" };
+  const configs = { "errors.deadletterqueue.group.enable": "true", "partition.max.bytes": "1073741824" };
   await cluster.api("topics", { name: "jobs-dead", partitions: 1, configs });
   const deadLetters = "--add-config=errors.deadletterqueue.topic.name=jobs-dead";
   await cluster.flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=careful", deadLetters);

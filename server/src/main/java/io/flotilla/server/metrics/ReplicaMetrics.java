@@ -5,6 +5,8 @@ import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.broker.partition.context.PartitionStatus.Role;
 import io.flotilla.broker.replica.ReplicaRegistry;
 import io.flotilla.model.image.MetadataImage;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
@@ -71,5 +73,24 @@ public final class ReplicaMetrics implements MetricGroup {
         readings.gauge(
                 "broker_metadata_revision", "Revision of the metadata that this broker has applied.", now.revision());
         readings.gauge("request_queue_size", "Tasks queued on the partition event loops.", queued.getAsInt());
+        readSizeLimits(readings, now);
+    }
+
+    private void readSizeLimits(Readings readings, MetadataImage now) {
+        Map<String, Double> fullest = new TreeMap<>();
+        for (Partition replica : replicas.all()) {
+            long bytesMax = replica.log().shareRetention().bytesMax();
+            if (bytesMax != Long.MAX_VALUE && replica.status().role() == Role.LEADER) {
+                double ratio = bytesMax == 0 ? 1 : (double) replica.log().view().sizeBytes() / bytesMax;
+                now.topics()
+                        .withId(replica.id().topic())
+                        .ifPresent(topic -> fullest.merge(topic.name(), ratio, Math::max));
+            }
+        }
+        fullest.forEach((topic, ratio) -> readings.gauge(
+                "partition_max_bytes_ratio",
+                "Size of the topic's largest partition led by this broker, as a fraction of partition.max.bytes.",
+                Map.of("topic", topic),
+                ratio));
     }
 }
