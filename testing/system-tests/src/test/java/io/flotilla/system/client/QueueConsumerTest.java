@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.AcknowledgeOutcome;
 import io.flotilla.client.AcknowledgeType;
+import io.flotilla.client.Admin;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.QueueConsumer;
@@ -15,6 +16,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.testkit.FlotillaCluster;
+import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -51,6 +55,66 @@ class QueueConsumerTest {
             consumer.acknowledge(first.get(1));
             assertThat(consumer.commitAsync().join().get(0).error().map(FlotillaError::code))
                     .contains(ErrorCode.INVALID_RECORD_STATE);
+        }
+    }
+
+    /** The manual's loop. Its first poll returns more work than fits into one processing timeout. */
+    @Test
+    void workerThatMakesProgressRunsEachPrefetchedJobOnce() {
+        publish("steady", 1, 100);
+        try (QueueConsumer consumer = consumer("steady", Map.of("queue.processing.timeout.ms", 3_000))) {
+            Executor job = CompletableFuture.delayedExecutor(42, TimeUnit.MILLISECONDS);
+            List<QueueRecord> jobs = poll(consumer, 100);
+            for (QueueRecord record : jobs) {
+                CompletableFuture.runAsync(() -> {}, job).join();
+                consumer.acknowledge(record);
+            }
+
+            List<AcknowledgeOutcome> outcomes = consumer.commitSync();
+
+            assertThat(outcomes.stream().filter(outcome -> outcome.error().isPresent()).count())
+                    .as("failed acknowledgements")
+                    .isZero();
+            assertThat(outcomes).extracting(AcknowledgeOutcome::record).isEqualTo(jobs);
+            send("steady", 100, 101);
+            assertThat(describe(poll(consumer, 1))).containsExactly("100#1");
+        }
+    }
+
+    @Test
+    void acknowledgementIsSentWithoutAPollAndTheNextCommitReportsIt() {
+        publish("background", 1, 1);
+        try (QueueConsumer consumer = consumer("background", Map.of());
+                var admin = new Admin(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()))) {
+            QueueRecord job = poll(consumer, 1).get(0);
+
+            consumer.acknowledge(job);
+
+            Await.until("the job is finished", Duration.ofSeconds(20), () -> admin.shareGroups()
+                    .describeShareGroup("background").partitions().values().stream()
+                    .anyMatch(partition -> partition.startOffset() == 1));
+            consumer.acknowledge(job, AcknowledgeType.RENEW);
+            assertThat(consumer.commitSync())
+                    .extracting(outcome -> outcome.error().map(FlotillaError::code).orElse(null))
+                    .containsExactly(null, ErrorCode.INVALID_RECORD_STATE);
+        }
+    }
+
+    @Test
+    void workerWithoutAGroupIdUsesTheGroupOfItsQueue() {
+        publish("named", 1, 2);
+        try (var worker = new QueueConsumer(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()))) {
+            assertThatThrownBy(() -> worker.subscribe(List.of("named", "other")))
+                    .isInstanceOf(IllegalArgumentException.class)
+                    .hasMessageContaining("group.id is missing");
+            worker.subscribe(List.of("named"));
+            List<QueueRecord> jobs = poll(worker, 2);
+            assertThat(jobs).extracting(QueueRecord::topic).containsOnly("named");
+            worker.acknowledge(jobs.get(1));
+        }
+
+        try (QueueConsumer consumer = consumer("named", Map.of())) {
+            assertThat(describe(poll(consumer, 1))).containsExactly("0#2");
         }
     }
 
@@ -129,7 +193,6 @@ class QueueConsumerTest {
 
     @Test
     void invalidConfigsNameTheirLimits() {
-        assertThatThrownBy(() -> consumer("", Map.of())).hasMessageContaining("group.id is missing");
         assertThatThrownBy(() -> consumer("bad", Map.of("queue.prefetch.records", 10_001)))
                 .hasMessage("queue.prefetch.records=10001 is not in 1..10000");
     }
