@@ -109,7 +109,9 @@ final class SharePartitionLeader {
 
     /** @param operation returns what to do once its changes are durable */
     private record Update(
-            BiFunction<SharePartition, EventTime, Runnable> operation, Consumer<FlotillaError> onFailure) {}
+            BiFunction<SharePartition, EventTime, Runnable> operation,
+            Consumer<FlotillaError> onFailure,
+            boolean deferrable) {}
 
     SharePartitionLeader(
             SharePorts ports,
@@ -173,13 +175,19 @@ final class SharePartitionLeader {
 
     /** See {@link SharePartitionManager#update}. */
     <R> void update(BiFunction<SharePartition, EventTime, R> operation, CompletableFuture<R> result) {
+        update(operation, false, result);
+    }
+
+    <R> void update(
+            BiFunction<SharePartition, EventTime, R> operation, boolean deferrable, CompletableFuture<R> result) {
         lastUsedNanos = context.ports.clock().nanos();
         updates.add(new Update(
                 (state, now) -> {
                     R value = operation.apply(state, now);
                     return () -> result.complete(value);
                 },
-                error -> result.completeExceptionally(error.exception())));
+                error -> result.completeExceptionally(error.exception()),
+                deferrable));
         context.wake();
     }
 
@@ -294,7 +302,7 @@ final class SharePartitionLeader {
         state.advanceLogStart(reader.log().view().logStart()); // a purge must not count deleted records
         readableEnd = reader.readableEnd();
         for (Update update : takeUpdates()) {
-            loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure());
+            loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure(), update.deferrable());
         }
         state.advanceLogStart(reader.log().view().logStart());
         boolean wanted = !waiting.isEmpty();

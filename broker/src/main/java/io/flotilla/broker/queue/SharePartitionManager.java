@@ -95,7 +95,13 @@ public final class SharePartitionManager {
      */
     public <R> CompletableFuture<R> update(
             String group, PartitionId id, BiFunction<SharePartition, EventTime, R> operation) {
-        return submit(group, id, (leader, result) -> leader.update(operation, result));
+        return update(group, id, false, operation);
+    }
+
+    /** @param deferrable whether the write may wait up to 50 ms for further changes */
+    public <R> CompletableFuture<R> update(
+            String group, PartitionId id, boolean deferrable, BiFunction<SharePartition, EventTime, R> operation) {
+        return submit(group, id, (leader, result) -> leader.update(operation, deferrable, result));
     }
 
     /** Completes once the purge is durable. Fails with a FlotillaException. */

@@ -22,7 +22,7 @@ final class ShareStateWriter {
 
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** How long changes that nothing waits for, such as new locks, are held back in case an acknowledgement follows. */
+    /** How long new locks and deferrable acknowledgements are held back, so that later changes share their write. */
     private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** A share partition that is in use checks this often that it has not been fenced. */
@@ -45,6 +45,9 @@ final class ShareStateWriter {
     private long startedNanos;
     private boolean coordinatorFull;
 
+    /** Whether the next write has a waiter that is not deferrable. */
+    private boolean urgent;
+
     private record Waiter(Runnable onCommitted, Consumer<FlotillaError> onFailure) {}
 
     /** @param onFenced the state can no longer be written, and must be discarded */
@@ -57,7 +60,12 @@ final class ShareStateWriter {
 
     /** Runs one of the callbacks once all changes so far are durable, or the share partition is unloaded. */
     void afterCommit(Runnable onCommitted, Consumer<FlotillaError> onFailure) {
+        afterCommit(onCommitted, onFailure, false);
+    }
+
+    void afterCommit(Runnable onCommitted, Consumer<FlotillaError> onFailure, boolean deferrable) {
         if (state.hasChanges()) {
+            urgent |= !deferrable;
             waitingForNext.add(new Waiter(onCommitted, onFailure));
         } else if (!writes.isEmpty()) {
             waitingForCurrent.add(new Waiter(onCommitted, onFailure));
@@ -78,7 +86,7 @@ final class ShareStateWriter {
             lingerUntilNanos = nowNanos + LINGER_NANOS;
         }
         long checkNanos = lastUsedNanos > startedNanos ? startedNanos + CHECK_NANOS : NEVER;
-        long dueNanos = waitingForNext.isEmpty() ? Math.min(lingerUntilNanos, checkNanos) : nowNanos;
+        long dueNanos = urgent ? nowNanos : Math.min(lingerUntilNanos, checkNanos);
         if (nowNanos < dueNanos) {
             return dueNanos;
         }
@@ -86,6 +94,7 @@ final class ShareStateWriter {
         waitingForCurrent = waitingForNext;
         waitingForNext = new ArrayList<>();
         lingerUntilNanos = NEVER;
+        urgent = false;
         startedNanos = nowNanos;
         send();
         return NEVER;

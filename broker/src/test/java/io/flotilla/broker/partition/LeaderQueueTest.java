@@ -84,6 +84,21 @@ class LeaderQueueTest {
     }
 
     @Test
+    void deferrableAcceptIsStoredWithTheNextUrgentChangeOrAfterTheLinger() {
+        for (Runnable trigger : List.<Runnable>of(() -> startOffset().join(), () -> loop.pass(50))) {
+            produce();
+            Acquisition lock = locked(receive());
+            var ack = new LockAck(lock.records().get(0).offset(), lock.lockId(), LockAction.ACCEPT);
+
+            var accepted = queues.update(GROUP, ORDERS_0, true, (state, now) -> state.acknowledge(ack, now));
+            assertThat(settled(accepted)).isNotDone();
+
+            trigger.run();
+            assertThat(settled(accepted)).isCompletedWithValue(Optional.empty());
+        }
+    }
+
+    @Test
     void orderedRecordIsDeliveredOnlyOnceItsLockIsCommitted() {
         configure("share.ordering", "key");
         produce();
