@@ -22,6 +22,11 @@ public record Receipt(PartitionId partition, long offset, long lockId, int group
         return Crc32c.of(ByteBuffer.wrap(bytes), 0, bytes.length);
     }
 
+    /** The receipt of another record of the same response, since those share their partition and lock. */
+    public Receipt at(long otherOffset) {
+        return new Receipt(partition, otherOffset, lockId, groupHash);
+    }
+
     public String encode() {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES).put(VERSION);
         partition.topic().writeTo(bytes);

@@ -2,16 +2,17 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.share.Receipt;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.queue.LeaderRanking;
 import io.flotilla.gateway.queue.QueueApi;
+import io.flotilla.gateway.queue.RecordAcknowledgement;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResponse;
 import io.flotilla.proto.v1.AcknowledgeResult;
 import io.flotilla.proto.v1.AcknowledgeType;
@@ -23,12 +24,8 @@ import io.flotilla.proto.v1.ReceiveStreamRequest;
 import io.flotilla.proto.v1.ReceiveStreamResponse;
 import io.flotilla.proto.v1.ReceivedRecord;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -46,11 +43,11 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
     private static final long RELEASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Heap estimates: per outstanding record, per acknowledgement in flight, and per request in flight. */
+    /** Heap estimates: per outstanding record, per request in flight, and per topic in it. */
     private static final int RECEIPT_BYTES = 160;
 
-    private static final int ACKNOWLEDGEMENT_BYTES = 256;
     private static final int REQUEST_BYTES = 1_024;
+    private static final int TOPIC_BYTES = 256;
 
     /** No further request is read while those in flight take this much. */
     private static final int IN_FLIGHT_BYTES_MAX = 4 << 20;
@@ -60,17 +57,12 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     private final QueueApi queues;
     private final LeaderRanking ranking = new LeaderRanking();
-
-    /** The receipts of outstanding records, and when their processing timeouts started, oldest first. */
-    private final Map<String, Long> locked = new LinkedHashMap<>();
-
-    /** The receipts that have timed out. They are outstanding until the client acknowledges them. */
-    private final Set<String> timedOut = new HashSet<>();
+    private final PrefetchWindow window = new PrefetchWindow();
 
     /**
      * The receipt of a record on its last attempt. No other record is received while it is outstanding and not renewed.
      */
-    private @Nullable String lastAttempt;
+    private @Nullable Receipt lastAttempt;
 
     /** Lacks max_records. Null until the subscription arrives. */
     private @Nullable ReceiveRequest subscription;
@@ -113,9 +105,8 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     public void onRequest(ReceiveStreamRequest request, Runnable handled) {
         long bytes = REQUEST_BYTES
                 + request.getSerializedSize()
-                + (long) ACKNOWLEDGEMENT_BYTES
-                        * (request.getAcknowledgementsCount()
-                                + request.getSubscribe().getTopicsCount());
+                + RecordAcknowledgement.heapBytes(request.getAcknowledgementsList())
+                + (long) TOPIC_BYTES * request.getSubscribe().getTopicsCount();
         sink.memory().charge(bytes);
         execute(() -> {
             if (ending) {
@@ -128,7 +119,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             } else if (request.hasSubscribe()) {
                 throw Limits.invalid("the stream is already subscribed; open a new stream to change the subscription");
             } else {
-                acknowledge(subscription, request.getAcknowledgementsList(), bytes);
+                acknowledge(subscription, request, bytes);
             }
         });
     }
@@ -150,38 +141,21 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 .setWaitMs(RECEIVE_WAIT_MS)
                 .setLockMs(Limits.inRange("lock_ms", given.getLockMs(), 1_000, msMax, groupLockMs))
                 .setMaxMessageBytes(given.getMaxMessageBytes())
+                .setCompact(given.getCompact())
                 .build();
         queues.check(receive, caller);
-        reserveStateBytes((long) prefetch * RECEIPT_BYTES, receive.getTopicsList());
+        List<String> topics = QueueApi.topics(receive);
+        reserveStateBytes((long) prefetch * RECEIPT_BYTES, topics);
         subscription = receive;
         processingTimeoutMs =
                 config().renewEnabled() ? processingTimeoutMs : Math.min(processingTimeoutMs, receive.getLockMs());
-        unresolvedTopics = receive.getTopicsCount();
-        receive.getTopicsList().forEach(name -> requireTopic(name, 0, topic -> unresolvedTopics--));
+        unresolvedTopics = topics.size();
+        topics.forEach(name -> requireTopic(name, 0, topic -> unresolvedTopics--));
     }
 
     /** A record's place in the prefetch window is free at once, so that the next Receive overlaps with the write. */
-    private void acknowledge(ReceiveRequest current, List<Acknowledgement> acks, long bytes) {
-        CompletableFuture<AcknowledgeResponse> confirmed = queues.acknowledgeForStream(
-                AcknowledgeRequest.newBuilder()
-                        .setGroup(current.getGroup())
-                        .addAllAcknowledgements(acks.stream()
-                                .map(ack -> keepingLock(ack, current.getLockMs()))
-                                .toList())
-                        .build(),
-                caller);
-        Long now = context.clock().nanos();
-        for (Acknowledgement ack : acks) {
-            boolean renew = ack.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW;
-            if (locked.remove(ack.getReceipt()) != null) {
-                if (renew) {
-                    locked.put(ack.getReceipt(), now);
-                    lastAttempt = ack.getReceipt().equals(lastAttempt) ? null : lastAttempt;
-                }
-            } else if (!renew) {
-                timedOut.remove(ack.getReceipt());
-            }
-        }
+    private void acknowledge(ReceiveRequest current, ReceiveStreamRequest request, long bytes) {
+        CompletableFuture<AcknowledgeResponse> confirmed = forward(current, request);
         long number = ++requests;
         inFlightBytes += bytes;
         var unused = confirmed.whenComplete((response, error) -> execute(() -> {
@@ -197,13 +171,32 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         }));
     }
 
+    private CompletableFuture<AcknowledgeResponse> forward(ReceiveRequest current, ReceiveStreamRequest request) {
+        List<RecordAcknowledgement> acks = RecordAcknowledgement.decode(request.getAcknowledgementsList());
+        acks.replaceAll(ack -> keepingLock(ack, current.getLockMs()));
+        CompletableFuture<AcknowledgeResponse> confirmed = queues.acknowledge(
+                current.getGroup(), acks, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, request.getDeferrable(), caller);
+        long now = context.clock().nanos();
+        List<Receipt> finished = new ArrayList<>(acks.size());
+        for (RecordAcknowledgement ack : acks) {
+            Receipt receipt = ack.receipt();
+            if (receipt != null && ack.message().getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW) {
+                window.onRenewed(receipt, now);
+                lastAttempt = receipt.equals(lastAttempt) ? null : lastAttempt;
+            } else if (receipt != null) {
+                finished.add(receipt);
+            }
+        }
+        window.onFinished(finished, now);
+        return confirmed;
+    }
+
     /** A renewal must not shorten a lock that this stream renews only every {@code lockMs / 4}. */
-    private Acknowledgement keepingLock(Acknowledgement ack, int lockMs) {
-        boolean shortens = ack.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW
-                && ack.getDelayMs() >= 0
-                && ack.getDelayMs() < lockMs;
-        return shortens && locked.containsKey(ack.getReceipt())
-                ? ack.toBuilder().setDelayMs(lockMs).build()
+    private RecordAcknowledgement keepingLock(RecordAcknowledgement ack, int lockMs) {
+        boolean shortens = ack.message().getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW
+                && ack.message().getDelayMs() < lockMs;
+        return shortens && window.isLocked(ack.receipt())
+                ? new RecordAcknowledgement(ack.receipt(), renewal(lockMs).build())
                 : ack;
     }
 
@@ -222,7 +215,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             }
             return sentNanos + Limits.TIMEOUT_NANOS - now;
         } else if (ending) {
-            finish(current, now);
+            finish(now);
             return NEVER;
         }
         checkRequiredTopics();
@@ -233,7 +226,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             readNext = null;
         }
         long wait = renew(current, now);
-        if (receiveFailure != null && locked.isEmpty()) {
+        if (receiveFailure != null && !window.hasLocks()) {
             throw receiveFailure.exception();
         } else if (!ready) {
             return wait;
@@ -244,11 +237,11 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     }
 
     private long receive(ReceiveRequest current, long now) {
-        int room = Math.min(RECEIVE_RECORDS_MAX, prefetch - locked.size() - timedOut.size());
+        int room = Math.min(RECEIVE_RECORDS_MAX, prefetch - window.size());
         if (now < receiveNanos) {
             return receiveNanos - now;
         } else if (room > 0
-                && !locked.containsKey(lastAttempt)
+                && !window.isLocked(lastAttempt)
                 && receiving == null
                 && receiveFailure == null
                 && unresolvedTopics == 0) {
@@ -267,22 +260,16 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     }
 
     private void onReceived(List<ReceivedRecord> records) {
-        Long now = context.clock().nanos();
+        long now = context.clock().nanos();
         if (records.isEmpty()) { // shortly before the call's deadline, Receive no longer waits
             receiveNanos = now + (caller.expired(now + RETRY_NANOS) ? RETRY_NANOS : 0);
-        } else if (ending && subscription != null) {
-            var unused = queues.undo(
-                    request(
-                            subscription,
-                            records.stream().map(ReceivedRecord::getReceipt).toList(),
-                            Acknowledgement.newBuilder()),
-                    broker(now + RELEASE_TIMEOUT_NANOS));
+        } else if (ending) {
+            var unused = update(QueueApi.receipts(records), Acknowledgement.newBuilder(), now + RELEASE_TIMEOUT_NANOS);
         } else {
-            records.forEach(record -> locked.put(record.getReceipt(), now));
+            List<Receipt> receipts = QueueApi.receipts(records);
+            window.onDelivered(receipts, now);
             int count = records.get(0).getDeliveryCount();
-            lastAttempt = count > 1 && count >= config().deliveriesMax()
-                    ? records.get(0).getReceipt()
-                    : null;
+            lastAttempt = count > 1 && count >= config().deliveriesMax() ? receipts.get(0) : null;
             send(ReceiveStreamResponse.newBuilder().addAllRecords(records));
         }
     }
@@ -301,61 +288,45 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         long intervalNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(current.getLockMs(), processingTimeoutMs)) / 4;
         if (now >= renewNanos) {
             renewNanos = now + intervalNanos;
-            List<String> renewed = new ArrayList<>();
-            List<String> expired = new ArrayList<>();
-            locked.forEach((receipt, sinceNanos) -> {
-                if (now - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(processingTimeoutMs)) {
-                    expired.add(receipt);
-                } else if (now - sinceNanos >= intervalNanos) {
-                    renewed.add(receipt);
-                }
-            });
-            expired.forEach(locked::remove);
-            timedOut.addAll(expired);
+            List<Receipt> expired =
+                    window.timeOut(now - TimeUnit.MILLISECONDS.toNanos(processingTimeoutMs), config().renewEnabled());
             if (!expired.isEmpty()) {
-                var unused = queues.acknowledgeForStream(
-                        request(current, expired, release("not acknowledged within " + processingTimeoutMs + " ms")),
-                        broker(now + RELEASE_TIMEOUT_NANOS));
+                var unused = update(
+                        expired,
+                        release("not acknowledged within " + processingTimeoutMs + " ms"),
+                        now + RELEASE_TIMEOUT_NANOS);
             }
+            List<Receipt> renewed = window.lockedSince(now - intervalNanos);
             if (!renewed.isEmpty()) { // if this fails, the next run tries again
-                var renewal = Acknowledgement.newBuilder()
-                        .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW)
-                        .setDelayMs(current.getLockMs());
-                var unused = queues.acknowledgeForStream(request(current, renewed, renewal), broker(renewNanos))
+                var unused = update(renewed, renewal(current.getLockMs()), renewNanos)
                         .thenAccept(response -> execute(() -> onRenewed(renewed, response)));
             }
         }
-        return locked.isEmpty() ? NEVER : renewNanos - now;
+        return window.hasLocks() ? renewNanos - now : NEVER;
     }
 
     /** Frees the places of records that were acknowledged elsewhere, or whose locks were lost. */
-    private void onRenewed(List<String> receipts, AcknowledgeResponse response) {
+    private void onRenewed(List<Receipt> receipts, AcknowledgeResponse response) {
         for (int i = 0; i < receipts.size(); i++) {
             AcknowledgeResult result = response.getResults(i);
-            if (result.hasError() && Errors.ofMessage(result.getError()).code() == ErrorCode.INVALID_RECORD_STATE) {
-                locked.remove(receipts.get(i));
+            if (window.isLocked(receipts.get(i))
+                    && result.hasError()
+                    && Errors.ofMessage(result.getError()).code() == ErrorCode.INVALID_RECORD_STATE) {
+                window.onFinished(List.of(receipts.get(i)), context.clock().nanos());
             }
         }
     }
 
     /** Returns the outstanding records, and closes the stream once nothing is in flight. Locks that remain expire. */
-    private void finish(ReceiveRequest current, long now) {
-        if ((cancelled || failure != null) && config().orderedByKey()) {
-            // The consumer may still be processing them, so their keys stay blocked until the locks expire.
-            locked.clear();
-        }
-        if (!locked.isEmpty()) {
-            CallContext broker = broker(now + RELEASE_TIMEOUT_NANOS);
-            List<String> receipts = List.copyOf(locked.keySet());
-            locked.clear();
-            CompletableFuture<AcknowledgeResponse> released = cancelled
-                    ? queues.acknowledgeForStream(
-                            request(
-                                    current,
-                                    receipts,
-                                    release("its consumer disconnected").setDelayMs(0)),
-                            broker)
-                    : queues.undo(request(current, receipts, Acknowledgement.newBuilder()), broker);
+    private void finish(long now) {
+        List<Receipt> receipts = window.removeLocked();
+        // The consumer may still be processing them, so their keys stay blocked until the locks expire.
+        boolean keepLocks = (cancelled || failure != null) && config().orderedByKey();
+        if (!receipts.isEmpty() && !keepLocks) {
+            CompletableFuture<AcknowledgeResponse> released = update(
+                    receipts,
+                    cancelled ? release("its consumer disconnected").setDelayMs(0) : Acknowledgement.newBuilder(),
+                    now + RELEASE_TIMEOUT_NANOS);
             releasing = true;
             var unused = released.whenComplete((response, error) -> execute(() -> releasing = false));
         }
@@ -371,17 +342,27 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 .setReason(reason);
     }
 
-    private static AcknowledgeRequest request(
-            ReceiveRequest current, List<String> receipts, Acknowledgement.Builder each) {
-        AcknowledgeRequest.Builder request = AcknowledgeRequest.newBuilder().setGroup(current.getGroup());
-        receipts.forEach(
-                receipt -> request.addAcknowledgements(each.setReceipt(receipt).build()));
-        return request.build();
+    private static Acknowledgement.Builder renewal(int lockMs) {
+        return Acknowledgement.newBuilder()
+                .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW)
+                .setDelayMs(lockMs);
     }
 
-    /** The broker ends its stream's locks even after the caller's deadline has passed, or its ACLs were removed. */
-    private static CallContext broker(long deadlineNanos) {
-        return CallContext.internal("receive-stream").until(deadlineNanos);
+    /**
+     * Acts as the broker, which ends its stream's locks even after the caller's deadline has passed, or its ACLs were
+     * removed. An acknowledgement without a type undoes the delivery.
+     */
+    private CompletableFuture<AcknowledgeResponse> update(
+            List<Receipt> receipts, Acknowledgement.Builder each, long deadlineNanos) {
+        Acknowledgement message = each.build();
+        return queues.acknowledge(
+                Objects.requireNonNull(subscription).getGroup(),
+                receipts.stream()
+                        .map(receipt -> new RecordAcknowledgement(receipt, message))
+                        .toList(),
+                AcknowledgeType.ACKNOWLEDGE_TYPE_UNSPECIFIED,
+                false,
+                CallContext.internal("receive-stream").until(deadlineNanos));
     }
 
     private void send(ReceiveStreamResponse.Builder response) {

@@ -12,6 +12,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
@@ -252,6 +253,8 @@ final class PendingReceive {
                                 : Math.min(MESSAGE_BYTES_MAX, request.getMaxMessageBytes()))
                 .setMaxBytes(context.budget().responseAllowance())
                 .setLockMs(request.getLockMs())
+                // Below that level, the acknowledgements could reach a broker that ignores their offsets.
+                .setCompact(request.getCompact() && context.image().get().featureLevel() >= FeatureRange.QUEUES)
                 .setWaitMs(waitMs);
         SharePartitionId waker = wokenBy.get(target.broker());
         if (waker != null && target.partitions().contains(waker)) {
@@ -298,9 +301,7 @@ final class PendingReceive {
 
     /** @param records all of one partition */
     private void undo(List<ReceivedRecord> records) {
-        List<Receipt> receipts = records.stream()
-                .map(record -> Receipt.decode(record.getReceipt()).orElseThrow())
-                .toList();
+        List<Receipt> receipts = QueueApi.receipts(records);
         PartitionId partition = receipts.get(0).partition();
         var undo = AcknowledgeRecords.newBuilder().setPartition(ShareGroups.message(partition));
         receipts.forEach(receipt ->

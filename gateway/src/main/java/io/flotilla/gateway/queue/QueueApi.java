@@ -29,6 +29,7 @@ import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Acknowledgement;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceiveResponse;
+import io.flotilla.proto.v1.ReceivedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,14 +47,10 @@ public final class QueueApi {
 
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /**
-     * Heap estimates: per unary call besides its gRPC stream, per partition that a Receive waits at, and per
-     * acknowledgement.
-     */
+    /** Heap estimates: per unary call besides its gRPC stream, and per partition that a Receive waits at. */
     private static final int CALL_BYTES = 4 << 10;
 
     private static final int PARTITION_BYTES = 256;
-    private static final int ACKNOWLEDGEMENT_BYTES = 256;
 
     private final GatewayContext context;
     private final ShareRouter router;
@@ -114,6 +111,16 @@ public final class QueueApi {
         return request.getTopicsCount() == 0 ? List.of(request.getGroup()) : request.getTopicsList();
     }
 
+    /** The receipts of a response, compact or not, that has records. */
+    public static List<Receipt> receipts(List<ReceivedRecord> records) {
+        Receipt first = Receipt.decode(records.get(0).getReceipt()).orElseThrow();
+        List<Receipt> receipts = new ArrayList<>(records.size());
+        for (ReceivedRecord record : records) {
+            receipts.add(first.at(record.getRecord().getOffset()));
+        }
+        return receipts;
+    }
+
     /** Throws if the request is invalid, or the caller may not use its group. */
     public void check(ReceiveRequest request, CallContext caller) {
         QueueValidator.check(request);
@@ -123,7 +130,7 @@ public final class QueueApi {
     public CompletableFuture<AcknowledgeResponse> acknowledge(AcknowledgeRequest request, CallContext caller) {
         long bytes = CALL_BYTES
                 + request.getSerializedSize()
-                + (long) ACKNOWLEDGEMENT_BYTES * request.getAcknowledgementsCount();
+                + RecordAcknowledgement.heapBytes(request.getAcknowledgementsList());
         return context.charged(
                 acknowledgements,
                 bytes,
@@ -143,14 +150,30 @@ public final class QueueApi {
 
     private CompletableFuture<AcknowledgeResponse> acknowledge(
             AcknowledgeRequest request, AcknowledgeType defaultType, CallContext caller) {
-        QueueValidator.check(request);
-        checkGroup(request.getGroup(), caller);
-        var results = new AcknowledgeResult[request.getAcknowledgementsCount()];
-        int groupHash = Receipt.hash(request.getGroup());
+        QueueValidator.checkGroup(request.getGroup());
+        var acks = RecordAcknowledgement.decode(request.getAcknowledgementsList());
+        return acknowledge(request.getGroup(), acks, defaultType, false, caller);
+    }
+
+    /**
+     * For a stream, which has checked the group's name and accounts for the memory.
+     *
+     * @param defaultType for acknowledgements without one; unspecified undoes their deliveries
+     * @param deferrable as in ReceiveStreamRequest
+     */
+    public CompletableFuture<AcknowledgeResponse> acknowledge(
+            String group,
+            List<RecordAcknowledgement> acks,
+            AcknowledgeType defaultType,
+            boolean deferrable,
+            CallContext caller) {
+        checkGroup(group, caller);
+        var results = new AcknowledgeResult[acks.size()];
+        int groupHash = Receipt.hash(group);
         Map<PartitionId, Batch> batches = new TreeMap<>();
         for (int i = 0; i < results.length; i++) {
-            Acknowledgement ack = request.getAcknowledgements(i);
-            Receipt receipt = Receipt.decode(ack.getReceipt()).orElse(null);
+            Acknowledgement ack = acks.get(i).message();
+            Receipt receipt = acks.get(i).receipt();
             if (receipt == null || receipt.groupHash() != groupHash) {
                 results[i] = failed(FlotillaError.notApplied(
                         ErrorCode.INVALID_REQUEST,
@@ -161,19 +184,18 @@ public final class QueueApi {
                 batches.computeIfAbsent(receipt.partition(), Batch::new).add(i, receipt, ack, defaultType);
             }
         }
+        batches.values().forEach(batch -> batch.records.setDeferrable(deferrable));
         var retrier = new Retrier(context, context.loop(calls.getAndIncrement()), deadlineNanos(caller), () -> false);
         List<CompletableFuture<Batch>> sent = new ArrayList<>();
         batches.values()
-                .forEach(batch -> sent.add(send(request.getGroup(), batch, retrier, caller)
-                        .handle((response, failure) -> {
-                            AcknowledgeResult shared = failure == null
-                                    ? null
-                                    : failed(StatusErrors.ofFailure(CallbackFuture.cause(failure)));
-                            for (int i = 0; i < batch.indexes.size(); i++) {
-                                results[batch.indexes.get(i)] = shared == null ? response.getResults(i) : shared;
-                            }
-                            return batch;
-                        })));
+                .forEach(batch -> sent.add(send(group, batch, retrier, caller).handle((response, failure) -> {
+                    AcknowledgeResult shared =
+                            failure == null ? null : failed(StatusErrors.ofFailure(CallbackFuture.cause(failure)));
+                    for (int i = 0; i < batch.indexes.size(); i++) {
+                        results[batch.indexes.get(i)] = shared == null ? response.getResults(i) : shared;
+                    }
+                    return batch;
+                })));
         return CompletableFutures.allAsList(sent).thenApply(all -> response(results));
     }
 

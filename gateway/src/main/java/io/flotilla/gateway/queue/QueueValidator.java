@@ -6,10 +6,10 @@ import io.flotilla.broker.share.ShareErrors;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
-import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Acknowledgement;
 import io.flotilla.proto.v1.ReceiveRequest;
+import java.util.List;
 
 /** Checks queue requests against their limits. Each check throws a FlotillaException. */
 final class QueueValidator {
@@ -20,7 +20,6 @@ final class QueueValidator {
     private static final int TOPICS_MAX = 16;
     private static final int RECORDS_MAX = 1_000;
     private static final int WAIT_MS_MAX = 20_000;
-    private static final int ACKNOWLEDGEMENTS_MAX = 10_000;
     private static final int MESSAGE_BYTES_MIN = 1_024;
 
     private QueueValidator() {}
@@ -36,10 +35,16 @@ final class QueueValidator {
         }
     }
 
-    static void check(AcknowledgeRequest request) {
-        checkGroup(request.getGroup());
-        checkRange("the number of acknowledgements", request.getAcknowledgementsCount(), 1, ACKNOWLEDGEMENTS_MAX);
-        for (Acknowledgement ack : request.getAcknowledgementsList()) {
+    static void check(List<Acknowledgement> acks) {
+        checkRange(
+                "the number of acknowledgements",
+                RecordAcknowledgement.count(acks),
+                1,
+                RecordAcknowledgement.COUNT_MAX);
+        for (Acknowledgement ack : acks) {
+            for (int i = 0; i < ack.getOffsetsCount(); i++) {
+                checkRange("an offset", ack.getOffsets(i), 0, Long.MAX_VALUE);
+            }
             checkRange("type", ack.getTypeValue(), 0, AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW_VALUE);
             checkRange("delay_ms", ack.getDelayMs(), 0, ShareGroupConfig.LOCK_MS_MAX);
             checkRange(
@@ -50,13 +55,13 @@ final class QueueValidator {
         }
     }
 
-    private static void checkGroup(String group) {
+    static void checkGroup(String group) {
         GroupRequestValidation.group(group).ifPresent(error -> {
             throw error.exception();
         });
     }
 
-    private static void checkRange(String what, int value, int min, int max) {
+    private static void checkRange(String what, long value, long min, long max) {
         if (value < min || value > max) {
             throw FlotillaError.notApplied(
                             ErrorCode.INVALID_REQUEST, what + " is " + value + "; use " + min + " to " + max)

@@ -55,6 +55,7 @@ class QueueApiTest {
         int records;
         int requests;
         int undone;
+        boolean askedForCompact;
         boolean frozen;
         boolean offline;
 
@@ -64,6 +65,7 @@ class QueueApiTest {
 
         CompletableFuture<ShareResponse> call(ShareRequest request, long timeoutMs) {
             requests++;
+            askedForCompact |= request.getAcquire().getCompact();
             var response = new CompletableFuture<ShareResponse>();
             if (offline) {
                 response.completeExceptionally(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "offline")
@@ -123,6 +125,18 @@ class QueueApiTest {
         for (int i = 0; i < 6; i++) {
             assertThat(partitionOf(receive(0))).isEqualTo(1);
         }
+    }
+
+    @Test
+    void responsesAreNotCompactWhileABrokerMayBeOlder() {
+        leaders.get(1).records = 1;
+
+        var received = api.receive(
+                ReceiveRequest.newBuilder().setGroup("jobs").setCompact(true).build(), CALLER);
+        loop.pass(0);
+
+        assertThat(partitionOf(received)).isEqualTo(1);
+        assertThat(leaders).noneMatch(leader -> leader.askedForCompact);
     }
 
     @Test

@@ -68,24 +68,25 @@ public record PeerShareHandler(
     }
 
     private CompletableFuture<AcknowledgeResponse> acknowledge(String group, AcknowledgeRecords request) {
-        return partitions.update(group, ShareGroups.partitionId(request.getPartition()), (state, now) -> {
-            AcknowledgeResponse.Builder response = AcknowledgeResponse.newBuilder();
-            for (LockAcknowledgement ack : request.getAcknowledgementsList()) {
-                response.addResults(state.acknowledge(
-                                new LockAck(
-                                        ack.getOffset(),
-                                        ack.getLockId(),
-                                        action(ack.getType()),
-                                        ack.hasDelayMs() ? ack.getDelayMs() : LockAck.DEFAULT_DELAY,
-                                        ack.getReason()),
-                                now)
-                        .map(error -> AcknowledgeResult.newBuilder()
-                                .setError(Errors.toMessage(error))
-                                .build())
-                        .orElse(AcknowledgeResult.getDefaultInstance()));
-            }
-            return response.build();
-        });
+        return partitions.update(
+                group, ShareGroups.partitionId(request.getPartition()), request.getDeferrable(), (state, now) -> {
+                    AcknowledgeResponse.Builder response = AcknowledgeResponse.newBuilder();
+                    for (LockAcknowledgement ack : request.getAcknowledgementsList()) {
+                        response.addResults(state.acknowledge(
+                                        new LockAck(
+                                                ack.getOffset(),
+                                                ack.getLockId(),
+                                                action(ack.getType()),
+                                                ack.hasDelayMs() ? ack.getDelayMs() : LockAck.DEFAULT_DELAY,
+                                                ack.getReason()),
+                                        now)
+                                .map(error -> AcknowledgeResult.newBuilder()
+                                        .setError(Errors.toMessage(error))
+                                        .build())
+                                .orElse(AcknowledgeResult.getDefaultInstance()));
+                    }
+                    return response.build();
+                });
     }
 
     private static LockAction action(AcknowledgeType type) {

@@ -165,14 +165,13 @@ final class RecordDelivery {
             while (delivery.offset() != record.getOffset()) { // missing, or too large
                 delivery = deliveries.next();
             }
-            records.addRecords(ReceivedRecord.newBuilder()
-                    .setRecord(record.setTopic(locked.topic())
-                            .setPartition(locked.partition().partition())
-                            .build())
-                    .setReceipt(new Receipt(locked.partition(), record.getOffset(), acquisition.lockId(), groupHash)
-                            .encode())
-                    .setDeliveryCount(delivery.deliveryCount())
-                    .build());
+            var received = ReceivedRecord.newBuilder().setDeliveryCount(delivery.deliveryCount());
+            if (!request.getCompact() || records.getRecordsCount() == 0) {
+                record.setTopic(locked.topic()).setPartition(locked.partition().partition());
+                received.setReceipt(
+                        new Receipt(locked.partition(), record.getOffset(), acquisition.lockId(), groupHash).encode());
+            }
+            records.addRecords(received.setRecord(record.build()).build());
         }
         if (read.records().isEmpty() && !read.tooLarge().isEmpty()) {
             records.setError(Errors.toMessage(FlotillaError.notApplied(

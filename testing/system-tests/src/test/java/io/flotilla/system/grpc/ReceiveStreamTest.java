@@ -8,6 +8,7 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.proto.v1.AcknowledgeRequest;
+import io.flotilla.proto.v1.AcknowledgeResult;
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Acknowledgement;
 import io.flotilla.proto.v1.PublishRequest;
@@ -96,6 +97,33 @@ class ReceiveStreamTest {
                 .containsExactlyElementsOf(LongStream.rangeClosed(1, 48).boxed().toList());
         assertThat(errors.values()).containsOnly("");
         assertThat(describe(receive("leave", 0))).containsExactly("48#1", "49#1");
+    }
+
+    @Test
+    void oneReceiptAcknowledgesChosenRecordsOfACompactResponse() throws Exception {
+        publish("compact", 4, 1);
+        var stream = open(subscription("compact").setCompact(true).setPrefetch(4));
+        List<ReceivedRecord> records = read(stream, 4);
+        assertThat(records.subList(1, 4)).extracting(ReceivedRecord::getReceipt).containsOnly("");
+        var ack = Acknowledgement.newBuilder().setReceipt(records.get(0).getReceipt());
+
+        stream.write(ReceiveStreamRequest.newBuilder()
+                .addAcknowledgements(ack.addAllOffsets(List.of(3L, Long.MAX_VALUE, 1L)))
+                .setDeferrable(true)
+                .build());
+
+        assertThat(stream.read().getResultsList())
+                .extracting(AcknowledgeResult::hasError)
+                .containsExactly(false, true, false);
+        stream.halfClose();
+        assertThat(stream.hasNext()).isFalse();
+        assertThat(describe(receive("compact", 20_000))).containsExactly("0#1", "2#1");
+        Map.of("an offset is -1; use 0", List.of(-1L), "is 10001; use 1 to 10000", Collections.nCopies(10_001, 0L))
+                .forEach((message, offsets) -> assertThatThrownBy(() -> stub.acknowledge(AcknowledgeRequest.newBuilder()
+                                .setGroup("compact")
+                                .addAcknowledgements(ack.clearOffsets().addAllOffsets(offsets))
+                                .build()))
+                        .hasMessageContaining(message));
     }
 
     @Test
@@ -211,6 +239,8 @@ class ReceiveStreamTest {
         assertThatThrownBy(open(subscription("absent"))::read).hasMessageContaining("'absent' does not exist");
         assertThatThrownBy(open(subscription("invalid").setMaxMessageBytes(1_024))::read)
                 .hasMessageContaining("raise max_message_bytes");
+        assertThatThrownBy(open(subscription("absent").clearTopics())::read)
+                .hasMessageContaining("'absent' does not exist");
         var unsubscribed = StreamServiceGrpc.newBlockingV2Stub(channel).receiveStream();
         unsubscribed.write(acknowledgement("receipt"));
         assertThatThrownBy(unsubscribed::read).hasMessageContaining("the first request must set subscribe");

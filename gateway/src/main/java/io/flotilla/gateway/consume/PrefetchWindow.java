@@ -1,0 +1,133 @@
+package io.flotilla.gateway.consume;
+
+import io.flotilla.broker.share.Receipt;
+import io.flotilla.model.id.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The outstanding records of a ReceiveStream, and their processing timeouts. Finishing a record restarts the timeouts
+ * in its response and in later ones, since those records may have waited for it. Earlier ones are not restarted, or a
+ * consumer's other threads would keep a stuck record locked for ever. One thread.
+ */
+final class PrefetchWindow {
+    /** In order of delivery. */
+    private final Map<Receipt, Outstanding> locked = new LinkedHashMap<>();
+
+    /** They keep their places until the client acknowledges them. */
+    private final Map<Receipt, Outstanding> timedOut = new HashMap<>();
+
+    /** The restarts that are not yet applied: their times, by the first response that they affect. Both ascend. */
+    private final NavigableMap<Long, Long> restarts = new TreeMap<>();
+
+    /** Interned, since each response may have a single record. */
+    private final Map<PartitionId, PartitionId> partitions = new HashMap<>();
+
+    private long responses;
+
+    private static final class Outstanding {
+        final long response;
+        long lockedNanos;
+        long startNanos;
+
+        Outstanding(long response, long nowNanos) {
+            this.response = response;
+            this.lockedNanos = nowNanos;
+            this.startNanos = nowNanos;
+        }
+    }
+
+    int size() {
+        return locked.size() + timedOut.size();
+    }
+
+    boolean hasLocks() {
+        return !locked.isEmpty();
+    }
+
+    boolean isLocked(@Nullable Receipt receipt) {
+        return locked.containsKey(receipt);
+    }
+
+    /** @param response at least one receipt, all of one partition */
+    void onDelivered(List<Receipt> response, long nowNanos) {
+        responses++;
+        PartitionId partition = partitions.computeIfAbsent(response.get(0).partition(), id -> id);
+        for (Receipt receipt : response) {
+            locked.put(
+                    new Receipt(partition, receipt.offset(), receipt.lockId(), receipt.groupHash()),
+                    new Outstanding(responses, nowNanos));
+        }
+    }
+
+    void onRenewed(Receipt receipt, long nowNanos) {
+        Outstanding record = locked.get(receipt);
+        if (record != null) {
+            record.lockedNanos = nowNanos;
+            record.startNanos = nowNanos;
+        }
+    }
+
+    /** Frees the places of accepted, released and rejected records. Ignores those of other streams. */
+    void onFinished(List<Receipt> receipts, long nowNanos) {
+        long first = Long.MAX_VALUE;
+        for (Receipt receipt : receipts) {
+            Outstanding record = locked.remove(receipt);
+            record = record == null ? timedOut.remove(receipt) : record;
+            first = record == null ? first : Math.min(first, record.response);
+        }
+        restarts.tailMap(first).clear();
+        restarts.put(first, nowNanos);
+        if (restarts.size() > locked.size() / 16) { // bounds their memory, at a constant cost per request
+            applyRestarts();
+        }
+    }
+
+    private void applyRestarts() {
+        for (Outstanding record : locked.values()) {
+            Map.Entry<Long, Long> restart = restarts.floorEntry(record.response);
+            if (restart != null) {
+                record.startNanos = Math.max(record.startNanos, restart.getValue());
+            }
+        }
+        restarts.clear();
+    }
+
+    /**
+     * Times out the records whose timeouts started at or before the cutoff, and returns them.
+     *
+     * @param renewable false if the locks end whatever the consumer's progress
+     */
+    List<Receipt> timeOut(long cutoffNanos, boolean renewable) {
+        applyRestarts();
+        List<Receipt> expired = new ArrayList<>();
+        locked.forEach((receipt, record) -> {
+            if ((renewable ? record.startNanos : record.lockedNanos) <= cutoffNanos) {
+                expired.add(receipt);
+                timedOut.put(receipt, record);
+            }
+        });
+        expired.forEach(locked::remove);
+        return expired;
+    }
+
+    /** The locked records that were delivered, or last renewed by the client, at or before the cutoff. */
+    List<Receipt> lockedSince(long cutoffNanos) {
+        return locked.entrySet().stream()
+                .filter(entry -> entry.getValue().lockedNanos <= cutoffNanos)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    List<Receipt> removeLocked() {
+        List<Receipt> receipts = List.copyOf(locked.keySet());
+        locked.clear();
+        return receipts;
+    }
+}

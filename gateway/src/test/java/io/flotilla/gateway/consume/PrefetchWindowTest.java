@@ -1,0 +1,70 @@
+package io.flotilla.gateway.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.share.Receipt;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class PrefetchWindowTest {
+    private static final Receipt FIRST = new Receipt(new PartitionId(new TopicId(new UUID(1, 2)), 0), 0, 1, 0);
+
+    private final PrefetchWindow window = new PrefetchWindow();
+
+    PrefetchWindowTest() {
+        window.onDelivered(records(0, 50), 0);
+        window.onDelivered(records(50, 100), 0);
+    }
+
+    @Test
+    void recordsThatWaitForTheirTurnAreRenewedAndDoNotTimeOut() {
+        for (int done = 1; done <= 100; done++) {
+            long now = done * 3_100L;
+            assertThat(window.timeOut(now - 3_101, true)).isEmpty();
+            window.onFinished(records(done - 1, done), now);
+            assertThat(window.lockedSince(0)).isEqualTo(records(done, 100));
+        }
+    }
+
+    @Test
+    void stuckRecordTimesOutWhileLaterOnesAreFinished() {
+        window.onFinished(records(1, 50), 10);
+        window.onFinished(records(50, 51), 20);
+
+        assertThat(window.timeOut(9, true)).isEmpty();
+        assertThat(window.timeOut(19, true)).containsExactly(FIRST);
+        assertThat(window.size()).isEqualTo(50);
+    }
+
+    @Test
+    void finishingAnEarlierRecordLastRestartsAllTimeouts() {
+        window.onFinished(records(50, 51), 10);
+        window.onFinished(records(0, 1), 20);
+
+        assertThat(window.timeOut(19, true)).isEmpty();
+        assertThat(window.timeOut(20, true)).hasSize(98);
+    }
+
+    @Test
+    void renewalsAndForeignReceiptsAreNoProgress() {
+        window.onRenewed(FIRST, 10);
+        window.onFinished(records(100, 101), 10);
+
+        assertThat(window.timeOut(0, true)).isEqualTo(records(1, 100));
+    }
+
+    @Test
+    void progressDoesNotKeepLocksThatCannotBeRenewed() {
+        window.onFinished(records(0, 1), 10);
+
+        assertThat(window.timeOut(0, false)).isEqualTo(records(1, 100));
+    }
+
+    private static List<Receipt> records(long from, long to) {
+        return LongStream.range(from, to).mapToObj(FIRST::at).toList();
+    }
+}
