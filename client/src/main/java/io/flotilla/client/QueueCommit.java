@@ -14,31 +14,45 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The acknowledgements of one commit, until each has an outcome. Built by the application, then owned by the loop. */
+/** A commit or a part of one, until each acknowledgement has an outcome. Built by the application, then the loop's. */
 final class QueueCommit {
     /** Keeps a request with the longest reasons below 4 MiB. */
     private static final int REQUEST_ACKNOWLEDGEMENTS_MAX = 10_000;
 
-    final CompletableFuture<List<AcknowledgeOutcome>> result = new CompletableFuture<>();
+    private final CompletableFuture<List<AcknowledgeOutcome>> result = new CompletableFuture<>();
     private final List<Entry> entries = new ArrayList<>();
     private List<Entry> inFlight = List.of();
 
     long deadlineNanos;
+    boolean started;
+
+    /** Whether the application blocks until it ends. */
+    boolean awaited;
 
     private static final class Entry {
         final QueueRecord record;
         final AcknowledgeType type;
-        final Acknowledgement message;
+        final @Nullable Duration delay;
+        final String reason;
 
         @Nullable
         AcknowledgeOutcome outcome;
 
         int attempts;
 
-        Entry(QueueRecord record, AcknowledgeType type, Acknowledgement message) {
+        Entry(QueueRecord record, AcknowledgeType type, @Nullable Duration delay, String reason) {
             this.record = record;
             this.type = type;
-            this.message = message;
+            this.delay = delay;
+            this.reason = reason;
+        }
+
+        boolean differsOnlyInOffset(Entry other) {
+            return record.isReceiptShared()
+                    && record.receipt().equals(other.record.receipt())
+                    && type == other.type
+                    && Objects.equals(delay, other.delay)
+                    && reason.equals(other.reason);
         }
 
         /** @param harmlessAttempts how many of the attempts are known to have changed nothing */
@@ -54,36 +68,55 @@ final class QueueCommit {
     }
 
     void add(QueueRecord record, AcknowledgeType type, @Nullable Duration delay, String reason) {
+        entries.add(new Entry(record, type, delay, reason));
+    }
+
+    /** The outcomes of all parts, in order. Any thread. */
+    static CompletableFuture<List<AcknowledgeOutcome>> outcomes(List<QueueCommit> parts) {
+        if (parts.size() == 1) {
+            return parts.get(0).result;
+        }
+        return CompletableFuture.allOf(parts.stream().map(part -> part.result).toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> parts.stream()
+                        .flatMap(part -> part.result.join().stream())
+                        .toList());
+    }
+
+    private static Acknowledgement.Builder message(Entry entry) {
         var message = Acknowledgement.newBuilder()
-                .setReceipt(record.receipt())
-                .setReason(reason)
+                .setReceipt(entry.record.receipt())
+                .setReason(entry.reason)
                 .setTypeValue(
-                        switch (type) {
+                        switch (entry.type) {
                             case ACCEPT -> io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT_VALUE;
                             case RELEASE -> io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE_VALUE;
                             case REJECT -> io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT_VALUE;
                             case RENEW -> io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW_VALUE;
                         });
-        entries.add(new Entry(
-                record, type, (delay == null ? message : message.setDelayMs((int) delay.toMillis())).build()));
-    }
-
-    boolean isEmpty() {
-        return entries.isEmpty();
+        return entry.delay == null ? message : message.setDelayMs((int) entry.delay.toMillis());
     }
 
     /** The next acknowledgements that have no outcome. A commit has one request in flight. */
-    ReceiveStreamRequest nextRequest() {
+    ReceiveStreamRequest.Builder nextRequest() {
         inFlight = entries.stream()
                 .filter(entry -> entry.outcome == null)
                 .limit(REQUEST_ACKNOWLEDGEMENTS_MAX)
                 .toList();
         ReceiveStreamRequest.Builder request = ReceiveStreamRequest.newBuilder();
-        for (Entry entry : inFlight) {
-            entry.attempts++;
-            request.addAcknowledgements(entry.message);
+        int next = 0;
+        while (next < inFlight.size()) {
+            Entry first = inFlight.get(next);
+            Acknowledgement.Builder message = message(first);
+            do {
+                Entry entry = inFlight.get(next++);
+                entry.attempts++;
+                if (entry.record.isReceiptShared()) {
+                    message.addOffsets(entry.record.offset());
+                }
+            } while (next < inFlight.size() && first.differsOnlyInOffset(inFlight.get(next)));
+            request.addAcknowledgements(message);
         }
-        return request.build();
+        return request;
     }
 
     /** Returns whether every acknowledgement now has an outcome. */

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * caller must close the consumer.
  *
  * <pre>{@code
- * try (QueueConsumer consumer = new QueueConsumer(Map.of("bootstrap.servers", servers, "group.id", "workers"))) {
+ * try (QueueConsumer consumer = new QueueConsumer(Map.of("bootstrap.servers", servers))) {
  *     consumer.subscribe(List.of("jobs"));
  *     while (running) {
  *         for (QueueRecord job : consumer.poll(Duration.ofSeconds(1))) {
@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>The consumer holds up to {@code queue.prefetch.records} unacknowledged records, polled or not. The broker keeps
- * them locked for up to {@code queue.processing.timeout.ms}. Delivery is at least once: a record comes again if it
- * times out, or if the connection breaks before it is acknowledged.
+ * them locked while the consumer finishes one per {@code queue.processing.timeout.ms}, in order. Delivery is at least
+ * once: a record comes again if it times out, or if the connection breaks before it is acknowledged.
  */
 public final class QueueConsumer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QueueConsumer.class);
@@ -72,6 +72,7 @@ public final class QueueConsumer implements AutoCloseable {
 
     private final Clock clock = ClientWiring.clock();
     private final QueueBuffer buffer = new QueueBuffer(clock);
+    private final UncommittedAcks uncommitted = new UncommittedAcks(clock);
     private final int maxPollRecords;
     private final Duration apiTimeout;
     private final QueueConsumerCore core;
@@ -81,21 +82,16 @@ public final class QueueConsumer implements AutoCloseable {
     private final Set<QueueRecord> polled = new LinkedHashSet<>();
 
     private QueueSubscription subscription;
-    private QueueCommit uncommitted = new QueueCommit();
     private boolean closed;
 
     /**
-     * Creates a consumer from key-value pairs, such as {@link java.util.Properties}. It needs {@code group.id}.
+     * Creates a consumer from key-value pairs, such as {@link java.util.Properties}.
      *
      * @throws IllegalArgumentException if a config is invalid; the message gives the key, the value and the valid
      *     values
      */
     public QueueConsumer(Map<?, ?> config) {
         ConfigValues values = new ConfigValues(DEFAULTS, config);
-        if (values.text(ConsumerConfig.GROUP_ID).isEmpty()) {
-            throw new IllegalArgumentException(
-                    ConsumerConfig.GROUP_ID + " is missing; set it to the name of a share group");
-        }
         this.subscription = QueueSubscription.newBuilder()
                 .setGroup(values.text(ConsumerConfig.GROUP_ID))
                 .setPrefetch((int) values.number(PREFETCH_RECORDS, 1, 10_000))
@@ -103,16 +99,17 @@ public final class QueueConsumer implements AutoCloseable {
                         values.text(LOCK_MS).isEmpty() ? 0 : (int) values.number(LOCK_MS, 1_000, DELAY_MAX.toMillis()))
                 .setProcessingTimeoutMs((int) values.number(PROCESSING_TIMEOUT_MS, 1_000, DELAY_MAX.toMillis()))
                 .setMaxMessageBytes(FetchTransport.MESSAGE_BYTES_MAX)
+                .setCompact(true)
                 .build();
         this.maxPollRecords = values.integer(ConsumerConfig.MAX_POLL_RECORDS, 1);
         this.apiTimeout = Duration.ofMillis(values.integer(ClientConfig.DEFAULT_API_TIMEOUT_MS, 1));
-        this.core = new QueueConsumerCore(ClientConfig.of(values), apiTimeout.toNanos(), clock, buffer);
+        this.core = new QueueConsumerCore(ClientConfig.of(values), apiTimeout.toNanos(), clock, buffer, uncommitted);
         core.engine.start();
     }
 
     /**
-     * Subscribes to 1 to 16 existing topics. A topic is read only while those before it have no records available.
-     * Receiving starts with the first {@link #poll}.
+     * Subscribes to one queue or, with {@code group.id}, to 1 to 16 existing topics. A topic is read only while those
+     * before it have no records available. Receiving starts with the first {@link #poll}.
      *
      * @throws IllegalStateException if the consumer is already subscribed
      */
@@ -123,8 +120,13 @@ public final class QueueConsumer implements AutoCloseable {
                     + "; use another consumer for other topics");
         } else if (topics.isEmpty() || topics.size() > 16) {
             throw new IllegalArgumentException("the number of topics is " + topics.size() + "; use 1 to 16");
+        } else if (topics.size() > 1 && subscription.getGroup().isEmpty()) {
+            throw new IllegalArgumentException(ConsumerConfig.GROUP_ID
+                    + " is missing; set it to the name of a share group, or subscribe to one queue");
         }
-        subscription = subscription.toBuilder().addAllTopics(topics).build();
+        String group = subscription.getGroup().isEmpty() ? topics.iterator().next() : subscription.getGroup();
+        subscription =
+                subscription.toBuilder().setGroup(group).addAllTopics(topics).build();
     }
 
     /**
@@ -158,7 +160,8 @@ public final class QueueConsumer implements AutoCloseable {
     }
 
     /**
-     * Acknowledges a record of any earlier poll. The next poll, commit or close sends the acknowledgement.
+     * Acknowledges a record of any earlier poll. The consumer sends the acknowledgement within 100 ms, and the next
+     * poll, commit or close reports its outcome.
      *
      * @param delay for RELEASE, how long to wait before the retry, at most 12 hours; null for the group's back-off.
      *     Other types ignore it
@@ -169,11 +172,14 @@ public final class QueueConsumer implements AutoCloseable {
         if (delay != null && (delay.isNegative() || delay.compareTo(DELAY_MAX) > 0)) {
             throw new IllegalArgumentException("the delay is " + delay + "; use 0 to 12 hours");
         }
-        uncommitted.add(
+        boolean wake = uncommitted.add(
                 record,
                 type,
                 type == AcknowledgeType.RELEASE ? delay : null,
                 reason.isEmpty() ? reason : truncate(reason));
+        if (wake) {
+            core.engine.loop().wake();
+        }
         if (type != AcknowledgeType.RENEW) {
             polled.remove(record);
         }
@@ -203,7 +209,7 @@ public final class QueueConsumer implements AutoCloseable {
     public List<AcknowledgeOutcome> commitSync(Duration timeout) {
         checkOpen();
         long deadline = deadline(timeout);
-        CompletableFuture<List<AcknowledgeOutcome>> outcomes = commit(timeout);
+        CompletableFuture<List<AcknowledgeOutcome>> outcomes = commit(timeout, true);
         buffer.await(() -> unfinishedCommits.get() == 0, deadline);
         buffer.await(outcomes::isDone, deadline(TIMEOUT_MAX)); // the loop ends it at its deadline
         return outcomes.join();
@@ -215,27 +221,28 @@ public final class QueueConsumer implements AutoCloseable {
      */
     public CompletableFuture<List<AcknowledgeOutcome>> commitAsync() {
         checkOpen();
-        return commit(apiTimeout).copy();
+        return commit(apiTimeout, false).copy();
     }
 
-    private CompletableFuture<List<AcknowledgeOutcome>> commit(Duration timeout) {
-        QueueCommit commit = uncommitted;
-        if (commit.isEmpty()) {
+    private CompletableFuture<List<AcknowledgeOutcome>> commit(Duration timeout, boolean awaited) {
+        List<QueueCommit> parts = uncommitted.take();
+        if (parts.isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        uncommitted = new QueueCommit();
-        commit.deadlineNanos = deadline(timeout);
+        long deadlineNanos = deadline(timeout);
+        CompletableFuture<List<AcknowledgeOutcome>> outcomes = QueueCommit.outcomes(parts);
         unfinishedCommits.incrementAndGet();
-        var unused = commit.result.thenRun(() -> {
-            unfinishedCommits.decrementAndGet();
-            buffer.signal();
+        var unused = outcomes.thenRun(() -> {
+            if (unfinishedCommits.decrementAndGet() == 0 || awaited) {
+                buffer.signal();
+            }
         });
-        core.engine.loop().execute(() -> core.commit(commit));
-        return commit.result;
+        core.engine.loop().execute(() -> parts.forEach(part -> core.commit(part, deadlineNanos, awaited)));
+        return outcomes;
     }
 
     private void commitAndLog(Duration timeout) {
-        var unused = commit(timeout).thenAccept(outcomes -> {
+        var unused = commit(timeout, closed).thenAccept(outcomes -> {
             List<AcknowledgeOutcome> failed = outcomes.stream()
                     .filter(outcome -> outcome.error().isPresent())
                     .toList();

@@ -2,7 +2,9 @@ package io.flotilla.client;
 
 import io.flotilla.client.internal.loop.ClientLoop;
 import io.flotilla.client.internal.routing.Backoff;
+import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.client.internal.routing.MetadataFollower;
+import io.flotilla.client.internal.routing.TopicView;
 import io.flotilla.client.internal.rpc.GrpcQueueStream;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -20,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -35,6 +38,10 @@ final class QueueConsumerCore implements ClientLoop.Body {
     private static final Logger LOG = LoggerFactory.getLogger(QueueConsumerCore.class);
     private static final long NEVER = Long.MAX_VALUE;
 
+    /** Spreads the consumers of a process evenly over the leaders. */
+    private static final AtomicInteger NEXT_PARTITION =
+            new AtomicInteger(ClientWiring.random().nextInt());
+
     /** Any thread. */
     final ClientEngine engine;
 
@@ -43,6 +50,7 @@ final class QueueConsumerCore implements ClientLoop.Body {
 
     private final Clock clock;
     private final QueueBuffer buffer;
+    private final UncommittedAcks uncommitted;
     private final long apiTimeoutNanos;
     private final MetadataFollower metadata;
     private final Backoff reconnects;
@@ -58,6 +66,7 @@ final class QueueConsumerCore implements ClientLoop.Body {
     private @Nullable GrpcQueueStream stream;
     private long requests;
     private int nextBroker;
+    private boolean connectedBefore;
     private long connectNanos;
     private long resendNanos;
 
@@ -70,10 +79,12 @@ final class QueueConsumerCore implements ClientLoop.Body {
     private boolean leaving;
     private boolean halfClosed;
 
-    QueueConsumerCore(ClientConfig config, long apiTimeoutNanos, Clock clock, QueueBuffer buffer) {
+    QueueConsumerCore(
+            ClientConfig config, long apiTimeoutNanos, Clock clock, QueueBuffer buffer, UncommittedAcks uncommitted) {
         RandomGenerator random = ClientWiring.random();
         this.clock = clock;
         this.buffer = buffer;
+        this.uncommitted = uncommitted;
         this.apiTimeoutNanos = apiTimeoutNanos;
         this.engine = new ClientEngine("flotilla-queue-consumer", config, this);
         this.metadata = engine.metadata(random);
@@ -90,10 +101,16 @@ final class QueueConsumerCore implements ClientLoop.Body {
         wanted.getTopicsList().forEach(metadata::follow);
     }
 
-    void commit(QueueCommit commit) {
+    /** Sets the deadline, and sends the acknowledgements unless the loop has done so. */
+    void commit(QueueCommit commit, long deadlineNanos, boolean awaited) {
         paused = false;
-        unsent.add(commit);
-        expiryNanos = Math.min(expiryNanos, commit.deadlineNanos);
+        commit.deadlineNanos = deadlineNanos;
+        commit.awaited = awaited;
+        expiryNanos = Math.min(expiryNanos, deadlineNanos);
+        if (!commit.started) {
+            commit.started = true;
+            unsent.add(commit);
+        }
     }
 
     /** Half-closes the stream once all commits have ended. */
@@ -104,6 +121,7 @@ final class QueueConsumerCore implements ClientLoop.Body {
     @Override
     public long advance(long now) {
         long wait = Math.min(metadata.advance(now), expire(now));
+        wait = Math.min(wait, uncommitted.sendDue(now, commit -> commit(commit, NEVER, false)));
         boolean done = leaving && unsent.isEmpty() && sent.isEmpty();
         if (stream == null && done) {
             left.complete(true);
@@ -121,7 +139,9 @@ final class QueueConsumerCore implements ClientLoop.Body {
             if (now < resendNanos) {
                 return Math.min(wait, resendNanos - now);
             }
-            stream.send(unsent.element().nextRequest());
+            // An application that has not waited for its previous commit is unlikely to wait for this one.
+            boolean deferrable = !unsent.element().awaited && !sent.isEmpty();
+            stream.send(unsent.element().nextRequest().setDeferrable(deferrable).build());
             sent.put(++requests, unsent.remove());
         }
         return wait;
@@ -129,16 +149,29 @@ final class QueueConsumerCore implements ClientLoop.Body {
 
     private void connect(QueueSubscription wanted) {
         List<Endpoint> brokers = engine.brokers(metadata).stream().distinct().toList();
-        Endpoint broker = brokers.get(Math.floorMod(nextBroker++, brokers.size()));
+        BrokerNode leader = connectedBefore ? null : nextLeader(wanted.getTopics(0));
+        Endpoint broker = leader != null ? leader.endpoint() : brokers.get(Math.floorMod(nextBroker++, brokers.size()));
+        connectedBefore = true;
         requests = 0;
         stream = new GrpcQueueStream(engine.channels(), broker, engine.loop(), this::onResponse, this::onEnded);
         stream.send(ReceiveStreamRequest.newBuilder().setSubscribe(wanted).build());
     }
 
+    /** A leader need not forward its own records. Reconnects try all brokers, since it may have failed or be full. */
+    private @Nullable BrokerNode nextLeader(String name) {
+        TopicView topic = metadata.view().topic(name);
+        if (topic == null || topic.partitions().isEmpty()) {
+            return null;
+        }
+        int partition = Math.floorMod(
+                NEXT_PARTITION.getAndIncrement(), topic.partitions().size());
+        return metadata.view().brokerFor(topic.id(), partition, 0);
+    }
+
     private void onResponse(ReceiveStreamResponse response) {
         reconnects.reset();
         if (response.getRecordsCount() > 0) {
-            buffer.add(response.getRecordsList().stream().map(QueueRecord::new).toList());
+            buffer.add(QueueRecord.of(response.getRecordsList()));
         }
         QueueCommit commit = sent.remove(response.getConfirmedRequest());
         if (commit != null && commit.onConfirmed(response.getResultsList())) {
@@ -171,8 +204,7 @@ final class QueueConsumerCore implements ClientLoop.Body {
             var release = new QueueCommit();
             unpolled.forEach(
                     record -> release.add(record, AcknowledgeType.RELEASE, Duration.ZERO, "its consumer disconnected"));
-            release.deadlineNanos = clock.nanos() + apiTimeoutNanos;
-            commit(release);
+            commit(release, clock.nanos() + apiTimeoutNanos, false);
         }
     }
 

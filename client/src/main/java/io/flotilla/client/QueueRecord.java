@@ -4,6 +4,7 @@ import io.flotilla.model.record.RecordHeader;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReceivedRecord;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,10 +18,23 @@ public final class QueueRecord {
     private final List<RecordHeader> headers;
     private final int deliveryCount;
     private final String receipt;
+    private final boolean receiptShared;
 
-    QueueRecord(ReceivedRecord received) {
+    /** The records of one response, which is not empty. */
+    static List<QueueRecord> of(List<ReceivedRecord> response) {
+        boolean compact = response.get(response.size() - 1).getReceipt().isEmpty();
+        List<QueueRecord> records = new ArrayList<>(response.size());
+        for (ReceivedRecord received : response) {
+            records.add(new QueueRecord(received, compact ? response.get(0) : received, compact));
+        }
+        return records;
+    }
+
+    /** @param head has the record's topic, partition and receipt */
+    private QueueRecord(ReceivedRecord received, ReceivedRecord head, boolean receiptShared) {
         ConsumedRecord record = received.getRecord();
-        this.topicPartition = new TopicPartition(record.getTopic(), record.getPartition());
+        this.topicPartition =
+                new TopicPartition(head.getRecord().getTopic(), head.getRecord().getPartition());
         this.offset = record.getOffset();
         this.timestampMs = record.getTimestampMs();
         this.key = record.hasKey() ? record.getKey().toByteArray() : null;
@@ -35,7 +49,8 @@ public final class QueueRecord {
                                         : null))
                         .toList();
         this.deliveryCount = received.getDeliveryCount();
-        this.receipt = received.getReceipt();
+        this.receipt = head.getReceipt();
+        this.receiptShared = receiptShared;
     }
 
     public String topic() {
@@ -76,6 +91,22 @@ public final class QueueRecord {
 
     String receipt() {
         return receipt;
+    }
+
+    /** Whether an acknowledgement must give the offset as well. */
+    boolean isReceiptShared() {
+        return receiptShared;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return this == other;
+    }
+
+    /** The consumer hashes every record, and an object's first identity hash is a call into the JVM. */
+    @Override
+    public int hashCode() {
+        return receipt.hashCode() + Long.hashCode(offset);
     }
 
     @Override

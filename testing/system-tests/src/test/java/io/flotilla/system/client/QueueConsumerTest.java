@@ -72,7 +72,9 @@ class QueueConsumerTest {
 
             List<AcknowledgeOutcome> outcomes = consumer.commitSync();
 
-            assertThat(outcomes.stream().filter(outcome -> outcome.error().isPresent()).count())
+            assertThat(outcomes.stream()
+                            .filter(outcome -> outcome.error().isPresent())
+                            .count())
                     .as("failed acknowledgements")
                     .isZero();
             assertThat(outcomes).extracting(AcknowledgeOutcome::record).isEqualTo(jobs);
@@ -90,12 +92,15 @@ class QueueConsumerTest {
 
             consumer.acknowledge(job);
 
-            Await.until("the job is finished", Duration.ofSeconds(20), () -> admin.shareGroups()
-                    .describeShareGroup("background").partitions().values().stream()
-                    .anyMatch(partition -> partition.startOffset() == 1));
+            Await.until(
+                    "the job is finished",
+                    Duration.ofSeconds(20),
+                    () -> admin.shareGroups().describeShareGroup("background").partitions().values().stream()
+                            .anyMatch(partition -> partition.startOffset() == 1));
             consumer.acknowledge(job, AcknowledgeType.RENEW);
             assertThat(consumer.commitSync())
-                    .extracting(outcome -> outcome.error().map(FlotillaError::code).orElse(null))
+                    .extracting(
+                            outcome -> outcome.error().map(FlotillaError::code).orElse(null))
                     .containsExactly(null, ErrorCode.INVALID_RECORD_STATE);
         }
     }
