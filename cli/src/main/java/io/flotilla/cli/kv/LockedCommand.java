@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import picocli.CommandLine.Option;
 
@@ -21,6 +21,14 @@ final class LockedCommand {
     static final Duration STOP_TIMEOUT = Duration.ofSeconds(12);
 
     private static final Duration KILL_AFTER = Duration.ofSeconds(5);
+
+    /** Ctrl-C reaches the command too, which can exit before this JVM has handled the signal. */
+    private static final long SIGNAL_DELAY_MS = 1_000;
+
+    /** A process that a signal kills has this exit code plus the signal's number. */
+    private static final int SIGNALLED = 128;
+
+    private static final int SIGNAL_MAX = 31;
 
     @Option(
             names = "--ttl-ms",
@@ -63,19 +71,37 @@ final class LockedCommand {
 
     private static int runWhileHeld(KvLock lock, List<String> command, CompletableFuture<?> interrupted)
             throws IOException, CommandFailure, InterruptedException {
-        var group = new ProcessGroup(command, Map.of("FLOTILLA_LOCK_TOKEN", Long.toString(lock.token())));
-        Process process = group.leader;
+        ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+        builder.environment().put("FLOTILLA_LOCK_TOKEN", Long.toString(lock.token()));
+        var tree = new ProcessTree(builder, ProcessTable::read);
+        Process process = tree.root;
         CompletableFuture<FlotillaError> lost = lock.lost();
-        CompletableFuture.anyOf(process.onExit(), lost, interrupted).join();
-        if (lost.isDone() || interrupted.isDone() || process.exitValue() != 0) {
-            group.stop(KILL_AFTER);
-        } else {
-            group.detach(); // the purpose of the command may be to start a daemon
+        CompletableFuture<Object> cancelled = CompletableFuture.anyOf(lost, interrupted);
+        CompletableFuture.anyOf(process.onExit(), cancelled).join();
+        boolean stop = cancelled.isDone() || wasKilled(process);
+        if (!stop && tree.isRunning()) {
+            cancelled
+                    .copy()
+                    .completeOnTimeout(false, SIGNAL_DELAY_MS, TimeUnit.MILLISECONDS)
+                    .join();
+            stop = cancelled.isDone();
+        }
+        if (!stop) {
+            return process.exitValue();
+        }
+        List<Long> survivors = tree.stop(KILL_AFTER);
+        if (!survivors.isEmpty()) {
+            throw new CommandFailure("the command's processes " + survivors
+                    + " could not be killed, and run without lock '" + lock.name() + "'; kill them as their user");
         }
         if (lost.isDone()) {
             throw new CommandFailure("lock '" + lock.name() + "' was lost, so the command was stopped: "
                     + lost.join().message());
         }
         return process.waitFor();
+    }
+
+    private static boolean wasKilled(Process process) {
+        return process.exitValue() > SIGNALLED && process.exitValue() <= SIGNALLED + SIGNAL_MAX;
     }
 }
