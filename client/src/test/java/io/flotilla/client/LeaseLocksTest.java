@@ -44,6 +44,14 @@ class LeaseLocksTest {
     }
 
     @Test
+    void onlyTheHoldingThreadEntersAgain() {
+        lock();
+
+        assertThat(CompletableFuture.supplyAsync(() -> tryLock(0)).join()).isEmpty();
+        assertThat(tryLock(0)).isPresent();
+    }
+
+    @Test
     void eachNestedAcquisitionIsClosedOnce() {
         KvLock outer = lock();
         KvLock inner = lock();

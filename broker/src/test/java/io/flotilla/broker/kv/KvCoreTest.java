@@ -6,6 +6,7 @@ import static io.flotilla.broker.kv.KvFixture.delete;
 import static io.flotilla.broker.kv.KvFixture.describe;
 import static io.flotilla.broker.kv.KvFixture.put;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.proto.internal.v1.KvRequest;
@@ -128,7 +129,10 @@ class KvCoreTest {
         long lease = store.grant(1_000);
 
         for (int i = 0; i < 4; i++) {
-            assertThat(store.lock("/l" + i, lease, "r" + i, false).getHeld()).isTrue();
+            String name = "/l" + i;
+            assertThatCode(() -> assertThat(store.lock(name, lease, name, false).getHeld())
+                            .isTrue())
+                    .doesNotThrowAnyException();
         }
 
         assertThatThrownBy(() -> store.lock("/l4", lease, "r4", false)).hasMessageContainingAll("STORE_FULL", "4096");

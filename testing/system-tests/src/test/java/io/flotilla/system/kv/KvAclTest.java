@@ -84,6 +84,7 @@ class KvAclTest {
 
             allow("/revoked/", "Read");
 
+            assertThat(lock.lost()).succeedsWithin(TIMEOUT);
             assertThat(lock.lost().get().message()).contains("WRITE on key '/revoked/l'");
         }
     }

@@ -100,7 +100,8 @@ public final class MutantsCommand implements Callable<Integer> {
 
     private MutantTrial trial(
             Mutant mutant, Map<String, byte[]> changed, MutantSources sources, MutantCompiler compiler) {
-        if (mutant.test().isEmpty() || simulate || seeds != null || first != null) {
+        boolean hasInvariant = !mutant.predicate().equals("none");
+        if (mutant.test().isEmpty() || (hasInvariant && (simulate || seeds != null || first != null))) {
             LongStream candidates =
                     mutant.seedsFrom(first == null ? 1 : first).limit(seeds == null ? SEEDS_DEFAULT : seeds);
             return new SimulatedTrial(
