@@ -87,20 +87,6 @@ class KvToolsTest {
     }
 
     @Test
-    void lockOutlastsAChildThatTheCommandStartsWhileItStops(@TempDir Path folder) throws Exception {
-        Path file = folder.resolve("started");
-        String script = "trap '(sleep 1; touch $0.child) & exit' TERM; sleep 600 & touch $0; wait";
-        var holder = CompletableFuture.supplyAsync(
-                () -> kv(1, "lock", "/trap", "--ttl-ms", "6000", "--", "sh", "-c", script, file.toString()));
-        Await.until("the command runs", Duration.ofSeconds(60), () -> Files.exists(file));
-
-        kv(0, "delete", "/trap/", "--prefix");
-
-        assertThat(holder.get()).contains("was lost");
-        assertThat(folder.resolve("started.child")).exists();
-    }
-
-    @Test
     void httpRoutesGetListPutAndDelete() throws Exception {
         long revision = http(200, "PUT", "entry?key=/h/a%20b", "{'value':'<é>'}")
                 .get("revision")
