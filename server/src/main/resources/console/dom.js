@@ -147,10 +147,17 @@ export function previewDialog(title, content, steps) {
  * @param {string} kind @param {string} name @param {string} loss what is deleted with it @param {() => Promise<unknown>} remove
  */
 export function confirmByName(kind, name, loss, remove) {
+  confirmLoss("Delete", kind, name, ["This permanently deletes ", h("b", {}, name), ` and ${loss}.`], remove);
+}
+
+/**
+ * Opens a form that runs a destructive action once its target's name is typed.
+ * @param {string} verb @param {string} kind @param {string} name @param {Child[]} warning @param {() => Promise<unknown>} remove
+ */
+export function confirmLoss(verb, kind, name, warning, remove) {
   const typed = h("input", { autocomplete: "off", autocapitalize: "off" });
-  const warning = h("p", {}, "This permanently deletes ", h("b", {}, name), ` and ${loss}.`);
-  dialog(`Delete ${kind}`, [warning, field(`Type the ${kind}'s name to confirm`, typed)], {
-    label: "Delete",
+  dialog(`${verb} ${kind}`, [h("p", {}, ...warning), field(`Type the ${kind}'s name to confirm`, typed)], {
+    label: verb,
     className: "danger",
     async submit() {
       if (typed.value !== name) throw new Error("The name does not match; nothing was deleted.");

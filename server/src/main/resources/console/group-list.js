@@ -1,22 +1,23 @@
-import { get, getPartial, isDenial } from "./api.js";
+import { isDenial } from "./api.js";
 import { card, h, link } from "./dom.js";
 import { Table } from "./table.js";
 
 const PAGE_GROUPS = 25;
 
 /**
- * Lists consumer groups or share groups, and describes those on the visible page.
+ * Lists consumer groups or queues, and describes those on the visible page.
  * @template {{group: string}} Row
  * @param {import("./page.js").Page} page
  * @param {object} kind
  * @param {string} kind.title
  * @param {"groups" | "queues"} kind.section
- * @param {string} kind.route
+ * @param {HTMLElement} [kind.action]
  * @param {string} kind.empty
  * @param {import("./table.js").Column<Row>[]} kind.columns
- * @param {(description: any) => Partial<Row>} kind.summarize
+ * @param {() => Promise<{groups: NoInfer<Row>[], error?: object}>} kind.list
+ * @param {(row: Row) => Promise<Partial<NoInfer<Row>>>} kind.describe
  */
-export function showGroupList(page, { title, section, route, empty, columns, summarize }) {
+export function showGroupList(page, { title, section, action, empty, columns, list, describe }) {
   /** @type {Row[]} */
   let groups = [];
   /** @type {Map<string, Partial<Row>>} */
@@ -32,23 +33,24 @@ export function showGroupList(page, { title, section, route, empty, columns, sum
     table.show(found.map((row) => ({ ...row, ...details.get(row.group) })));
   }
 
-  /** @param {string} group */
-  async function describe(group) {
+  /** @param {Row} row */
+  async function load(row) {
+    const { group } = row;
     try {
-      details.set(group, summarize(await get([route, group])));
+      details.set(group, await describe(row));
     } catch (error) {
       details.delete(group);
       if (isDenial(error)) denied.add(group);
     }
   }
 
-  page.start(title, search);
+  page.start(title, search, action);
   page.add(card("", table.element));
   page.poll(async () => {
-    const listing = await getPartial([route], "groups");
+    const listing = await list();
     groups = listing.groups;
     show();
-    await Promise.all(table.visible.filter((row) => !denied.has(row.group)).map((row) => describe(row.group)));
+    await Promise.all(table.visible.filter((row) => !denied.has(row.group)).map(load));
     show();
     if (listing.error) throw new Error("A broker is down, so some groups may be missing.");
   });

@@ -1,3 +1,4 @@
+import { get, getPartial } from "./api.js";
 import { badge } from "./dom.js";
 import { known, total, words } from "./format.js";
 import { showGroupList } from "./group-list.js";
@@ -21,9 +22,9 @@ export function showGroups(page) {
   showGroupList(page, {
     title: "Consumer groups",
     section: "groups",
-    route: "groups",
     empty: "There are no consumer groups yet. One appears when a consumer joins it.",
     columns,
-    summarize: (group) => ({ members: group.members.length, lag: totalLag(group) }),
+    list: () => getPartial(["groups"], "groups"),
+    describe: (row) => get(["groups", row.group]).then((group) => ({ members: group.members.length, lag: totalLag(group) })),
   });
 }

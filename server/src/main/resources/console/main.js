@@ -7,7 +7,7 @@ import { showKeys } from "./keys.js";
 import { isLoggedIn, logOut } from "./login.js";
 import { showOverview } from "./overview.js";
 import { Page } from "./page.js";
-import { showQueue, showQueues } from "./queues.js";
+import { showQueueOrGroup, showQueues } from "./queues.js";
 import { showSecurity } from "./security.js";
 import { showTopic } from "./topic.js";
 import { showTopics } from "./topics.js";
@@ -18,7 +18,7 @@ const SECTIONS = new Map([
   ["", [showOverview]],
   ["topics", [showTopics, showTopic]],
   ["groups", [showGroups, showGroup]],
-  ["queues", [showQueues, showQueue]],
+  ["queues", [showQueues, showQueueOrGroup]],
   ["transactions", [showTransactions]],
   ["keys", [showKeys]],
   ["security", [showSecurity]],

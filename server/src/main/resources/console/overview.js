@@ -2,6 +2,7 @@ import { get } from "./api.js";
 import { Chart } from "./chart.js";
 import { Alert, badge, card, div, fill, h, muted, stat } from "./dom.js";
 import { bytes, compact, count, plural } from "./format.js";
+import { queueProblems } from "./queue-problems.js";
 import { reassignments } from "./reassignments.js";
 import { Table } from "./table.js";
 
@@ -38,7 +39,7 @@ export function showOverview(page) {
     "",
   );
   page.start("Overview", id);
-  page.add(health, stats, reassignments(page), throughput(page));
+  page.add(health, stats, queueProblems(page), reassignments(page), throughput(page));
   page.add(div("columns", card("Brokers", brokers.element), card("Metadata quorum", voters.element)), disks(page));
   page.poll(async () => {
     health.hidden = !page.alert.element.hidden;

@@ -1,14 +1,23 @@
 // The dialogs that show and publish one record.
 import { request, url } from "./api.js";
 import { button, dialog, div, field, fill, h, muted } from "./dom.js";
-import { time } from "./format.js";
-import { payload, preview, toBytes } from "./payload.js";
+import { plural, time } from "./format.js";
+import { payload, preview, text, toBytes } from "./payload.js";
 import { Table } from "./table.js";
 import { keyValueLines } from "./topics.js";
 
 /** @import {StoredRecord} from "./reader.js" */
 
 const REVOKE_MS = 60_000;
+const REASON_CHARS_MAX = 400;
+
+/** Why a dead letter's job failed; nothing for another record. @param {StoredRecord} record */
+export function failureReason({ headers }) {
+  /** @param {string} name */
+  const header = (name) => text(headers.findLast(({ key }) => key === `__dlq.errors.${name}`)?.value ?? null).slice(0, REASON_CHARS_MAX);
+  const [message, deliveries] = [header("message"), Number(header("delivery.count"))];
+  return message !== "" && div("warn", message, deliveries > 0 && muted(` (${plural(deliveries, "attempt")})`));
+}
 
 /** @param {string} topic @param {StoredRecord} record @param {import("./decoding.js").Decoding} decoding */
 export function showRecord(topic, record, decoding) {
@@ -27,6 +36,7 @@ export function showRecord(topic, record, decoding) {
   });
   dialog(`Offset ${offset} of ${topic}-${partition}`, [
     muted(time(record.timestamp_ms)),
+    failureReason(record),
     payload("Key", key, decoding.key.value, decoding.schema),
     payload("Value", value, decoding.value.value, decoding.schema),
     record.headers.length > 0 && headers.show(record.headers),

@@ -3,7 +3,7 @@ import { button, card, div, field, h, muted, select } from "./dom.js";
 import { count, plural, time } from "./format.js";
 import { preview, text } from "./payload.js";
 import { PAGE_RECORDS, tail, TopicReader } from "./reader.js";
-import { showRecord } from "./record.js";
+import { failureReason, showRecord } from "./record.js";
 import { Table } from "./table.js";
 
 /** @import {Page} from "./page.js" */
@@ -186,7 +186,7 @@ class RecordBrowser {
     const { key, value, schema, version } = this.decoding;
     let cells = this.previews.get(record.headers);
     if (cells?.version !== version) {
-      cells = { version, key: preview(record.key, key.value, schema), value: div("", preview(record.value, value.value, schema), headers(record)) };
+      cells = { version, key: preview(record.key, key.value, schema), value: div("", preview(record.value, value.value, schema), failureReason(record), headers(record)) };
       this.previews.set(record.headers, cells);
     }
     return cells;

@@ -69,26 +69,38 @@ function health(topic) {
 }
 
 function create() {
+  creationDialog("Create topic", "retention.ms=86400000", async (topic) => {
+    await request("POST", url(["topics"]), topic);
+    location.hash = href("topics", topic.name);
+  });
+}
+
+/**
+ * Asks for the settings of a new topic or queue.
+ * @param {string} title
+ * @param {string} exampleConfig
+ * @param {(settings: {name: string, partitions: number, replication_factor: number, configs: object}) => Promise<void>} send
+ */
+export function creationDialog(title, exampleConfig, send) {
   const name = h("input", { required: true });
   const partitions = h("input", { type: "number", min: "1", placeholder: "cluster default" });
   const replicas = h("input", { type: "number", min: "1", placeholder: "cluster default" });
-  const configs = h("textarea", { rows: 3, placeholder: "retention.ms=86400000" });
+  const configs = h("textarea", { rows: 3, placeholder: exampleConfig });
   const fields = [
     field("Name", name),
     field("Partitions", partitions),
     field("Replication factor", replicas),
     field("Configs, one KEY=VALUE per line", configs),
   ];
-  dialog("Create topic", fields, {
+  dialog(title, fields, {
     label: "Create",
     async submit() {
-      const topic = await request("POST", url(["topics"]), {
+      await send({
         name: name.value.trim(),
         partitions: Number(partitions.value),
         replication_factor: Number(replicas.value),
         configs: Object.fromEntries(keyValueLines(configs.value)),
       });
-      location.hash = href("topics", topic.name);
     },
   });
 }

@@ -116,7 +116,7 @@ test("a token outlasts a reload and serves a tail, and an expired one brings bac
 });
 
 test("a page that is left open causes no more audit lines", async () => {
-  const cases = [["alice", "", /\/cluster$/], ["alice", "topics", /\/topics$/], ["lister", "groups", /\/groups$/], ["lister", "queues", /\/share-groups$/], ["viewer", "queues/workers", /workers$/]];
+  const cases = [["alice", "", /\/cluster$/], ["lister", "", /\/share-groups$/], ["alice", "topics", /\/topics$/], ["lister", "groups", /\/groups$/], ["lister", "queues", /\/share-groups$/], ["viewer", "queues/workers", /workers$/]];
   for (const [user, path, polled] of cases) {
     await logIn(token(user), path);
     const polls = async (count) => {
@@ -183,6 +183,31 @@ test("a user who may only look is refused each action", async () => {
   await refused("Save", "KEY");
   await click("Delete");
   await refused("Delete key", "KEY");
+});
+
+test("a user who may only look sees a queue's counts, but cannot read its dead letters or change it", async () => {
+  await asAdmin("queues", { name: "jobs", partitions: 1 });
+  await asAdmin("topics/jobs.dlq/records", { records: [{ value: "secret" }] });
+  await logIn(token("viewer"), "queues");
+  await row(/^jobsqueue0none01$/).waitFor();
+  await click("Create queue");
+  await field("Name").fill("mine");
+  await refused("Create", "TOPIC");
+  await open("queues/jobs");
+  await page.locator(".card", { hasText: "Oldest dead letters" }).getByText("TOPIC_AUTHORIZATION_FAILED").waitFor();
+  await shoot("secure-queue");
+  await click("Edit queue");
+  await field("Partitions").fill("2");
+  await refused("Save", "TOPIC");
+  await click("Redrive dead letters");
+  await refused("Redrive", "TOPIC");
+  for (const action of ["Purge jobs", "Purge dead letters", "Delete queue"]) {
+    await click(action);
+    await field("Type the queue's name to confirm").fill("jobs");
+    await refused(action.split(" ")[0], "TOPIC");
+  }
+  await logIn(token("lister"));
+  await see("Checked 0 of 3 share groups. Checking a group needs Describe on it.");
 });
 
 test("an abort is audited with its user and transaction, and a refused one only as a denial", async () => {

@@ -2,12 +2,31 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
-import { click, dialogClosed, field, MARKUP, newPage, page, row, see, shoot } from "./browser.js";
+import { click, dialogClosed, field, MARKUP, newPage, page, row, rows, see, shoot } from "./browser.js";
 import { Cluster, eventually } from "./cluster.js";
 
 const cluster = new Cluster(23492);
 const open = (path) => page.goto(`http://${cluster.http(1)}/#/${path}`);
 const stat = (label, value) => page.locator(".stats .card", { hasText: label }).getByText(value, { exact: true }).waitFor();
+const lock = (value) => cluster.client("kv", "lock", "/locks/scheduler", `--value=${value}`, "--", "sh", "-c", "while kill -0 $PPID; do sleep 1; done");
+const CONFIGS = "Configs, one KEY=VALUE per line";
+const publish = (topic, ...values) => cluster.api(`topics/${topic}/records`, { records: values.map((value) => ({ value, partition: 0 })) });
+
+/** Rejects the group's next jobs, and returns their values. */
+async function fail(group, topic, count, reason = "") {
+  const values = [];
+  await eventually(async () => {
+    const { records } = await cluster.api(`groups/${group}/receive`, { topics: [topic], max_records: count - values.length, wait_ms: 5000 });
+    await cluster.api(`groups/${group}/acknowledge`, { acknowledgements: records.map(({ receipt }) => ({ receipt, type: "REJECT", reason })) });
+    assert.equal(values.push(...records.map(({ value }) => value)), count);
+  });
+  return values;
+}
+
+async function confirm(verb, name) {
+  await field("Type the queue's name to confirm").fill(name);
+  await click(verb);
+}
 
 before(async () => {
   await cluster.start("--nodes", "1");
@@ -24,7 +43,7 @@ test("the pages of an unused cluster say so", async () => {
   }
 });
 
-test("a queue shows its depth and dead letters, which are redriven after a preview", async () => {
+test("a share group shows its depth and dead letters, which are redriven after a preview", async () => {
   const group = `groups/${encodeURIComponent(MARKUP)}`;
   const receive = async (max) => (await cluster.api(`${group}/receive`, { topics: ["emails"], max_records: max, wait_ms: 5000 })).records;
   const reject = (records) => cluster.api(`${group}/acknowledge`, { acknowledgements: records.map(({ receipt }) => ({ receipt, type: "REJECT" })) });
@@ -39,14 +58,13 @@ test("a queue shows its depth and dead letters, which are redriven after a previ
   await open("topics/emails/consumers");
   await row("queue").waitFor();
   await open("queues");
-  await row(/7\d+ (s|min)03$/).waitFor();
-  await shoot("queues");
+  await row(/7\d+ (s|min)03 in total$/).waitFor();
   await page.getByRole("link", { name: MARKUP }).click();
   await stat("Depth, records", "7");
   await stat("Dead-lettered", "3");
-  await shoot("queue");
+  await shoot("share-group");
   await page.getByRole("link", { name: "emails-dead" }).click();
-  await row("job-2").waitFor();
+  await row("job-2").getByText("rejected (1 attempt)").waitFor();
   await page.goBack();
   await stat("Dead-lettered", "3");
 
@@ -74,6 +92,136 @@ test("a queue shows its depth and dead letters, which are redriven after a previ
   const delivered = [];
   while (delivered.length < 9) delivered.push(...(await receive(20)).map(({ value }) => value));
   assert.deepEqual(delivered.sort(), jobs.slice(1).map(({ value }) => value));
+});
+
+test("a queue is created after errors that keep the form, and is listed without its parts", async () => {
+  await open("queues");
+  await click("Create queue");
+  for (const [name, error] of [[MARKUP, "INVALID_TOPIC_EXCEPTION"], ["emails", "exists, and is not a queue"]]) {
+    await field("Name").fill(name);
+    await click("Create");
+    await see(error);
+  }
+  await shoot("create-queue");
+  await field("Name").fill("images");
+  await field("Partitions").fill("2");
+  await field(CONFIGS).fill("share.delivery.count.limit=3");
+  await click("Create");
+  await row(/^share.delivery.count.limit3$/).waitFor();
+  await stat("Depth, records", "0");
+  await publish("images", "resize-0", "resize-1", "resize-2", "resize-3", "resize-4");
+  await open("queues");
+  await row(/^imagesqueue5\d+ (s|min)00$/).waitFor();
+  assert.deepEqual(await rows().getByRole("link").allTextContents(), ["images", MARKUP]);
+  await shoot("queues");
+});
+
+test("editing a queue sets and restores configs, adds partitions, and keeps a concurrent change", async () => {
+  await open("queues/images");
+  await click("Edit queue");
+  const lines = await field(CONFIGS).inputValue();
+  await cluster.api("queues/images/alter", { changes: [{ key: "share.retry.backoff.ms", value: "7000" }] });
+  await field(CONFIGS).fill(lines.replace("images.dlq", "emails-dead"));
+  await click("Save");
+  await see("INVALID_CONFIG");
+  await shoot("edit-queue");
+  await field(CONFIGS).fill(lines.replace("share.delivery.count.limit=3", "max.message.bytes=50000"));
+  await field("Partitions").fill("3");
+  await click("Save");
+  await row(/^max.message.bytes50000$/).waitFor();
+  const { partitions, configs } = await cluster.api("queues/images");
+  assert.deepEqual([partitions, configs["share.delivery.count.limit"], configs["share.retry.backoff.ms"]], [3, "10", "7000"]);
+});
+
+test("a queue shows why each dead letter failed", async () => {
+  await fail("images", "images", 1, "the file is not a PNG");
+  await fail("images", "images", 1, MARKUP);
+  await stat("Dead letters", "2");
+  await row("resize-0").getByText(/rejected.*the file is not a PNG \(1 attempt\)/).waitFor();
+  await row("resize-1").getByText(MARKUP).waitFor();
+  await shoot("queue");
+  await row("resize-0").getByRole("button", { name: "Open" }).click();
+  await page.locator("dialog .warn").getByText("the file is not a PNG").waitFor();
+  await shoot("dead-letter");
+  await click("Close");
+});
+
+test("a queue's redrive continues until it is done, and leaves newer dead letters", async () => {
+  // The first response says what it would after 5 s of work, and another job fails meanwhile.
+  const unfinished = async (route) => {
+    const json = await (await route.fetch()).json();
+    await fail("images", "images", 1, "out of disk");
+    await eventually(async () => assert.equal((await cluster.api("queues/images")).dead_letters, 1));
+    await route.fulfill({ json: { ...json, done: false } });
+  };
+  await page.route("**/redrive", unfinished, { times: 1 });
+  await click("Redrive dead letters");
+  await click("Redrive");
+  await see("Redrove 2 dead letters.");
+  await stat("Depth, records", "4");
+  await row("out of disk").waitFor();
+  await row("not a PNG").waitFor({ state: "detached" });
+});
+
+test("a queue's jobs and dead letters are purged separately, once its name is typed", async () => {
+  await click("Purge jobs");
+  await confirm("Purge", "image");
+  await see("The name does not match");
+  await shoot("purge-queue");
+  await confirm("Purge", "images");
+  await see("Purged 4 jobs.");
+  await see("Purged: 4");
+  await stat("Depth, records", "0");
+  await publish("images", "x".repeat(10_000));
+  await click("Purge dead letters");
+  await confirm("Purge", "images");
+  await see("Purged 1 dead letter.");
+  await stat("Dead letters", "0");
+  await stat("Depth, records", "1");
+  await row("out of disk").waitFor({ state: "hidden" });
+});
+
+test("the overview shows a job whose dead letter does not fit, until it is written", async () => {
+  const limit = (value) => cluster.api("topics/images.dlq/configs", { changes: [{ key: "max.message.bytes", value }] });
+  await limit("1000");
+  await fail("images", "images", 1);
+  await open("");
+  await row(/^images100dead letters are not being written/).waitFor();
+  await limit("100000");
+  await page.getByText("Stuck and dropped jobs").waitFor({ state: "hidden" });
+});
+
+test("the overview shows dropped, lost and stuck jobs behind many healthy groups, and a group shows its warning", async () => {
+  await cluster.api("topics", { name: "texts", partitions: 1 });
+  await cluster.api("topics", { name: "idle", partitions: 1 });
+  await publish("texts", "a", "b", "c", "d", "e");
+  await Promise.all(Array.from({ length: 30 }, (_, i) => cluster.api(`groups/idle-${i}/receive`, { topics: ["idle"] })));
+  await cluster.flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=typo", "--add-config=errors.deadletterqueue.topic.name=text-dead");
+  await fail("senders", "texts", 1);
+  writeFileSync(`${cluster.dir}/delete.json`, JSON.stringify({ version: 1, partitions: [{ topic: "texts", partition: 0, offset: 4 }] }));
+  await cluster.flotilla("delete-records", `--offset-json-file=${cluster.dir}/delete.json`);
+  assert.deepEqual(await fail("senders", "texts", 1), ["e"]);
+  await fail("typo", "texts", 1);
+  await open("");
+  await row(/^senders023failed without a dead-letter topic; deleted/).waitFor();
+  await row(/^typo100.*'text-dead' must exist/).waitFor();
+  assert.equal(await row("idle-").count(), 0);
+  await shoot("overview-jobs");
+  await page.getByRole("link", { name: "typo" }).click();
+  await see(/Warning: .*'text-dead' must exist/);
+  await see("Waiting to be dead-lettered: 1");
+  await shoot("share-group-warning");
+  await open("queues");
+  await page.getByPlaceholder("Filter by name").fill("typo");
+  await row("misconfigured").waitFor();
+});
+
+test("a queue is deleted with its topics and groups", async () => {
+  await open("queues/images");
+  await click("Delete queue");
+  await confirm("Delete", "images");
+  await row("idle-0").waitFor();
+  assert.doesNotMatch(JSON.stringify(await Promise.all(["queues", "topics", "share-groups"].map((path) => cluster.api(path)))), /images/);
 });
 
 test("an open transaction is listed with its partitions, and aborted", async () => {
@@ -118,7 +266,6 @@ test("a key is created, edited unless it has changed meanwhile, and deleted", as
 
 test("a lock shows its holder, token and waiters, and keys are filtered by prefix", async () => {
   await cluster.api("kv/entry?key=/config/billing", { value: '{"vat":0.19,"currency":"EUR"}' }, "PUT");
-  const lock = (value) => cluster.client("kv", "lock", "/locks/scheduler", `--value=${value}`, "--", "sh", "-c", "while kill -0 $PPID; do sleep 1; done");
   const holder = lock("host-a");
   await row(/host-a\d+0$/).waitFor();
   lock("host-b");
@@ -139,4 +286,10 @@ test("a lock is shown behind more keys than one listing holds", async () => {
   await page.getByPlaceholder("Filter by prefix").fill("");
   await see("Load the following keys");
   await row(/host-b\d+0$/).waitFor();
+});
+
+test("locks are collected from several listings", async () => {
+  await page.route(/locks_only/, (route) => route.continue({ url: `${route.request().url()}&limit=1` }));
+  lock("host-c");
+  await row(/host-b\d+1$/).waitFor();
 });

@@ -1,0 +1,80 @@
+// The dialogs that change a queue.
+import { request, url } from "./api.js";
+import { confirmByName, confirmLoss, dialog, field, fill, h, href, muted } from "./dom.js";
+import { plural } from "./format.js";
+import { creationDialog, keyValueLines } from "./topics.js";
+
+/** @typedef {(outcome: string) => void} Report */
+
+/** The records that a purge or redrive covers. @param {{end_offsets: number[], topic_id: string}} response */
+const rangeOf = ({ end_offsets, topic_id }) => ({ end_offsets, topic_id });
+
+export function createQueue() {
+  creationDialog("Create queue", "share.delivery.count.limit=10", async (queue) => {
+    await request("POST", url(["queues"]), queue);
+    location.hash = href("queues", queue.name);
+  });
+}
+
+/** Sends only what the user has edited, which keeps concurrent changes. @param {import("./queue.js").Queue} queue @param {Report} report */
+export function editQueue(queue, report) {
+  const lines = Object.entries(queue.configs).sort().map(([key, value]) => `${key}=${value}\n`).join("");
+  const partitions = h("input", { type: "number", required: true, min: String(queue.partitions), value: String(queue.partitions) });
+  const configs = h("textarea", { rows: 12, value: lines, spellcheck: false });
+  const content = [
+    field("Partitions", partitions),
+    muted("Partitions cannot be removed. Adding some moves keys, so a key's new jobs can pass its older ones."),
+    field("Configs, one KEY=VALUE per line", configs),
+    muted("Topic configs and share.* group configs. Remove a line to restore its default."),
+  ];
+  dialog(`Edit ${queue.name}`, content, {
+    label: "Save",
+    async submit() {
+      const [before, after] = [lines, configs.value].map((text) => Object.fromEntries(keyValueLines(text)));
+      const changes = Object.keys({ ...before, ...after }).filter((key) => before[key] !== after[key]).map((key) => ({ key, value: after[key] }));
+      const grows = partitions.valueAsNumber !== queue.partitions;
+      if (!changes.length && !grows) return;
+      await request("POST", url(["queues", queue.name, "alter"]), { changes, partitions: grows ? partitions.valueAsNumber : 0 });
+      report("Saved the changes.");
+    },
+  });
+}
+
+/** @param {string} name @param {"job" | "dead letter"} kind @param {Report} report */
+export function purgeQueue(name, kind, report) {
+  const loss = ["This permanently deletes all ", h("b", {}, `${kind}s of ${name}`), kind === "job" ? ", even those in progress. Its dead letters stay." : ". Its other jobs stay."];
+  confirmLoss("Purge", "queue", name, loss, async () => {
+    const { purged } = await request("POST", url(["queues", name, "purge"]), { dead_letters: kind !== "job" });
+    report(`Purged ${plural(purged, kind)}.`);
+  });
+}
+
+/** @param {string} name @param {Report} report */
+export function redriveQueue(name, report) {
+  const status = h("p", { role: "status", hidden: true });
+  /** Kept after an error, so that a retry omits the jobs that have failed again. */
+  let range = {};
+  let redriven = 0;
+  dialog(`Redrive ${name}`, [h("p", {}, "Publishes the current dead letters to the queue as new jobs. Closing this dialog stops it."), status], {
+    label: "Redrive",
+    async submit() {
+      let done = false;
+      while (!done && status.isConnected) {
+        const step = await request("POST", url(["queues", name, "redrive"]), range);
+        range = rangeOf(step);
+        done = step.done;
+        redriven += step.redriven;
+        fill(status, `Redrove ${plural(redriven, "dead letter")} so far.`).hidden = false;
+      }
+      report(`Redrove ${plural(redriven, "dead letter")}${done ? "" : ", then stopped"}.`);
+    },
+  });
+}
+
+/** @param {string} name */
+export function deleteQueue(name) {
+  confirmByName("queue", name, "all its jobs, dead letters and configs", async () => {
+    await request("DELETE", url(["queues", name]));
+    location.hash = "#/queues";
+  });
+}
