@@ -1,5 +1,6 @@
 package io.flotilla.broker.partition;
 
+import io.flotilla.proto.internal.v1.PurgeRecords;
 import static io.flotilla.broker.metadata.Cluster.ORDERS_0;
 import static io.flotilla.broker.partition.PartitionFixture.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -193,6 +194,41 @@ class LeaderQueueTest {
         assertThat(locked(receive()).records())
                 .extracting(Acquisition.Delivery::offset)
                 .containsExactly(2L);
+    }
+
+    @Test
+    void purgeCountsNoMarkerOrAbortedRecordAndSparesLaterRecords() {
+        image = image.withFeatureLevel(FeatureRange.QUEUES);
+        produce();
+        leader.produceTransactional(TransactionalBatches.data(5, 0, 0, "k=aborted"));
+        leader.transactions.enlists.remove().callback().onResult(1L);
+        leader.settle().writeMarker(TransactionalBatches.marker(5, 0, false));
+        produce();
+        produce();
+        var request = PurgeRecords.newBuilder().setPartition(ShareGroups.message(ORDERS_0)).setEndOffset(4).build();
+
+        assertThat(settled(queues.purge(GROUP, request))).isCompletedWithValueMatching(done -> done.getCount() == 2);
+        queues.unload(GROUP);
+        assertThat(settled(queues.purge(GROUP, request))).isCompletedWithValueMatching(done -> done.getCount() == 0);
+
+        var stored = settled(queues.update(GROUP, ORDERS_0, (state, now) -> state.loadedHead().getProgress())).join();
+        assertThat(stored.getPurged()).isEqualTo(2);
+        assertThat(stored.getLost()).isZero();
+        assertThat(locked(receive()).records()).extracting(Acquisition.Delivery::offset).containsExactly(4L);
+    }
+
+    @Test
+    void purgeWithoutTimeToScanCountsOffsets() {
+        image = image.withFeatureLevel(FeatureRange.QUEUES);
+        produce();
+        produce();
+        var purged = queues.purge(GROUP, PurgeRecords.newBuilder().setPartition(ShareGroups.message(ORDERS_0)).build());
+        loop.run();
+        loop.pass(3_000); // the load waits for the partition's loop
+        assertThat(purged).isNotDone();
+
+        assertThat(settled(purged)).isCompletedWithValueMatching(done -> done.getCount() == 2);
+        assertThat(startOffset()).isCompletedWithValue(2L);
     }
 
     private void rejectOne() {

@@ -1,5 +1,9 @@
 package io.flotilla.system.grpc;
 
+import io.flotilla.system.support.Scrape;
+import io.flotilla.client.Consumer;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.flotilla.proto.v1.ReceivedRecord;
 import static io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT;
 import static io.flotilla.system.support.StubQueue.OPT_IN;
 import static io.flotilla.system.support.StubQueue.TIMEOUT;
@@ -155,6 +159,91 @@ class DeadLetterTest {
             assertThat(queue.awaitDeadLetters(3))
                     .extracting(letter -> letter.getValue().toStringUtf8())
                     .containsExactly("a", "c", incompressible());
+        }
+    }
+
+    @Test
+    void retainedRecordOfTwelveMebibytesIsCopied() {
+        try (var queue = new StubQueue(CLUSTER, "huge")) {
+            String batchMax = Integer.toString(16 << 20);
+            setTopicConfig("huge", "retention.share.groups", "huge");
+            setTopicConfig("huge", "max.message.bytes", batchMax);
+            queue.createDeadLetterTopic(Map.of(OPT_IN, "true", "max.message.bytes", batchMax));
+            queue.configure("share.delivery.count.limit", "2");
+            queue.publish("x".repeat(12 << 20));
+            for (int i = 0; i < 2; i++) { // a record that is too large for its consumer fails
+                assertThatThrownBy(() -> queue.receive("huge", 20_000)).hasMessageContaining("max_message_bytes");
+            }
+
+            Await.until("a dead letter", TIMEOUT, () -> queue.state().deadLettered() == 1);
+            try (var letters = new Consumer(CLUSTER.config(Map.of("auto.offset.reset", "earliest")))) {
+                letters.assign(List.of(new TopicPartition("huge-dead", 0)));
+                assertThat(letters.poll(TIMEOUT).iterator().next().value()).hasSize(12 << 20);
+            }
+        }
+    }
+
+    @Test
+    void retainedRecordWaitsForADeadLetterTopic() {
+        try (var queue = new StubQueue(CLUSTER, "held")) {
+            setTopicConfig("held", "retention.share.groups", "held");
+            queue.publish("before");
+            queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
+            queue.configure(TOPIC_NAME, "");
+            queue.publish("after");
+            queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
+
+            assertThat(queue.state().deadLettering()).isEqualTo(2);
+            assertThat(CLUSTER.admin().shareGroups().describeShareGroup("held").warnings()).singleElement().asString().contains(TOPIC_NAME);
+
+            queue.createDeadLetterTopic(Map.of(OPT_IN, "true"));
+            queue.configure(TOPIC_NAME, "held-dead");
+            assertThat(queue.awaitDeadLetters(2)).hasSize(2);
+        }
+    }
+
+    @Test
+    void deadLetterOfAQueueSurvivesARejectAndATtl() {
+        try (var letters = new StubQueue(CLUSTER, "jobs.dlq")) {
+            setTopicConfig("jobs.dlq", "retention.share.groups", "jobs.dlq");
+            letters.configure(TOPIC_NAME, "");
+            letters.publish("a");
+            List<ReceivedRecord> held = letters.receive("jobs.dlq", 20_000);
+            letters.configure("share.record.ttl.ms", "0");
+            for (int i = 0; i < 2; i++) {
+                assertThat(letters.acknowledge(held, ACKNOWLEDGE_TYPE_REJECT, "")).isEmpty();
+            }
+
+            assertThat(letters.state().dropped()).isZero();
+            assertThat(StubQueue.describe(letters.receive("jobs.dlq", 20_000))).containsExactly("a#2");
+        }
+    }
+
+    @Test
+    void droppedRecordsAreLoggedButNotOneByOne() {
+        try (var queue = new StubQueue(CLUSTER, "implicit")) {
+            queue.configure(TOPIC_NAME, "");
+            for (int i = 0; i < 10; i++) {
+                queue.publish("a");
+                queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
+            }
+
+            assertThat(queue.state().dropped()).isEqualTo(10);
+            assertThat(CLUSTER.log().stream().filter(line -> line.contains("Dropped 1 failed records of implicit-0")))
+                    .hasSizeBetween(1, 5).first().asString().contains("offset 0 (rejected)", TOPIC_NAME);
+        }
+    }
+
+    @Test
+    void missingTopicShowsInTheMetricsOfTheAlert() {
+        try (var queue = new StubQueue(CLUSTER, "misspelt")) {
+            queue.publish("a");
+            queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
+
+            Scrape scrape = Scrape.of(CLUSTER.layout().http(1));
+            String labels = "{group=\"misspelt\",partition=\"0\",topic=\"misspelt\"}";
+            assertThat(scrape.value("flotilla_share_group_dead_letters_blocked" + labels)).isOne();
+            assertThat(scrape.value("flotilla_share_group_dead_lettering" + labels)).isOne();
         }
     }
 
