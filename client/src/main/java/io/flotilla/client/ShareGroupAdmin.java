@@ -84,7 +84,8 @@ public final class ShareGroupAdmin {
                 message.getRedelivered(),
                 message.getDeadLettered(),
                 message.getDropped(),
-                message.getLost());
+                message.getLost(),
+                message.getPurged());
     }
 
     /** Restarts at most 10,000 partitions at the offsets. Creates the group if it does not exist. */

@@ -7,7 +7,8 @@ import java.util.SortedMap;
 /**
  * A share group's members and stored state.
  *
- * @param partitions those that the group has read or was reset on
+ * @param partitions those that the group has read or was reset on, and the others of its topics unless they would start
+ *     at their end
  * @param warnings what an operator has to fix, such as a missing dead-letter topic
  */
 public record ShareGroupDescription(
@@ -30,7 +31,7 @@ public record ShareGroupDescription(
     public record Member(String memberId, String clientId, String host, List<String> topics) {}
 
     /**
-     * The counts are of records. The last four start at the last reset.
+     * The counts are of records. The last five start at the last reset.
      *
      * @param startOffset every record below it is finished
      * @param depth the unfinished records, including those not yet delivered; empty if the leader did not respond
@@ -50,5 +51,32 @@ public record ShareGroupDescription(
             long redelivered,
             long deadLettered,
             long dropped,
-            long lost) {}
+            long lost,
+            long purged) {
+        /** A partition that was never purged. */
+        public Partition(
+                long startOffset,
+                OptionalLong depth,
+                OptionalLong oldestAgeMs,
+                int locked,
+                int waiting,
+                int deadLettering,
+                long redelivered,
+                long deadLettered,
+                long dropped,
+                long lost) {
+            this(
+                    startOffset,
+                    depth,
+                    oldestAgeMs,
+                    locked,
+                    waiting,
+                    deadLettering,
+                    redelivered,
+                    deadLettered,
+                    dropped,
+                    lost,
+                    0);
+        }
+    }
 }

@@ -104,11 +104,7 @@ final class GroupEngine {
 
     ShareLagCollector shareLags() {
         return new ShareLagCollector(
-                shards,
-                new PartitionLagClient(base.peers, base.image),
-                base.image,
-                base.clock,
-                base.security.authorizer());
+                shards, new PartitionLagClient(base.peers, base.image), base.image, base.security.authorizer());
     }
 
     InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {

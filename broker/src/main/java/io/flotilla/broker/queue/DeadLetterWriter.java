@@ -1,9 +1,12 @@
 package io.flotilla.broker.queue;
 
 import com.google.common.collect.Maps;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.share.DeadLetter;
+import io.flotilla.broker.share.ShareErrors;
 import io.flotilla.broker.share.SharePartition;
 import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.proto.v1.ConsumedRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,8 +31,14 @@ final class DeadLetterWriter {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterWriter.class);
     private static final int RECORDS_MAX = 500;
 
-    /** A larger record is not copied. */
-    private static final int RECORD_BYTES_MAX = 8 << 20;
+    /** A larger record is copied only once its memory is reserved. */
+    private static final int SMALL_BYTES_MAX = 2 << 20;
+
+    /** A larger record is not copied, since no batch may hold it and the dead letter's headers. */
+    private static final int RECORD_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES - (16 << 10);
+
+    /** The source batch, the record, and the batch of its dead letter. */
+    private static final long LARGE_COPY_BYTES = 3L * BatchLayout.MAX_ENTRY_BYTES;
 
     /** With this many stuck records, later dead letters wait too. */
     private static final int STUCK_MAX = 1_000;
@@ -40,6 +49,7 @@ final class DeadLetterWriter {
     private final ShareContext context;
     private final SharePartition state;
     private final ShareStateWriter writer;
+    private final MemoryPool largeLetters;
 
     /** The offsets that the dead-letter topic cannot take as of {@link #stuckRevision} of the metadata. */
     private final Set<Long> stuck = new TreeSet<>();
@@ -48,22 +58,27 @@ final class DeadLetterWriter {
     private boolean busy;
     private long failures;
 
-    DeadLetterWriter(ShareContext context, SharePartition state, ShareStateWriter writer) {
+    DeadLetterWriter(ShareContext context, SharePartition state, ShareStateWriter writer, MemoryPool largeLetters) {
         this.context = context;
         this.state = state;
         this.writer = writer;
+        this.largeLetters = largeLetters;
     }
 
     void advance(ShareLogReader reader, ShareGroupConfig config) {
         if (busy || !state.hasDeadLetters()) {
             return;
         }
-        List<DeadLetter> letters = nextLetters();
         if (config.deadLetterTopic().isEmpty()) {
-            letters.forEach(letter -> state.finishDeadLetter(letter.offset(), false));
+            state.cancelDeadLetters(context.now());
+            if (state.hasDeadLetters()) {
+                busy = true;
+                onFailure("the topic is retained for the group; set errors.deadletterqueue.topic.name");
+            }
             context.wake();
             return;
         }
+        List<DeadLetter> letters = nextLetters();
         busy = true;
         if (letters.isEmpty()) {
             retryLater();
@@ -72,7 +87,10 @@ final class DeadLetterWriter {
         Map<Long, DeadLetterSink.Failure> failed = new ConcurrentSkipListMap<>();
         writer.afterCommit(
                 () -> context.then(
-                        write(reader, config, letters, failed),
+                        write(reader, config, letters, failed, SMALL_BYTES_MAX)
+                                .thenCompose(read -> read.tooLarge().isEmpty()
+                                        ? CompletableFuture.completedFuture(read)
+                                        : writeLarge(reader, config, letters, failed)),
                         read -> onWritten(read, failed),
                         error -> onFailure(error.toString())),
                 error -> {});
@@ -88,17 +106,34 @@ final class DeadLetterWriter {
                 .toList();
     }
 
+    /** Any thread. */
+    private CompletableFuture<ShareLogReader.Read> writeLarge(
+            ShareLogReader reader,
+            ShareGroupConfig config,
+            List<DeadLetter> letters,
+            Map<Long, DeadLetterSink.Failure> failed) {
+        var granted = new CompletableFuture<Boolean>();
+        MemoryPool.Lease lease = largeLetters.acquire(
+                LARGE_COPY_BYTES, () -> context.loop.execute(() -> granted.complete(context.isClosed())));
+        return granted.thenCompose(closed -> closed
+                        ? CompletableFuture.<ShareLogReader.Read>failedFuture(
+                                ShareErrors.unloaded("it was unloaded").exception())
+                        : write(reader, config, letters, failed, RECORD_BYTES_MAX))
+                .whenComplete((read, failure) -> lease.release());
+    }
+
     private record Copies(ShareLogReader.Read read, List<DeadLetterSink.Entry> entries) {}
 
     private CompletableFuture<ShareLogReader.Read> write(
             ShareLogReader reader,
             ShareGroupConfig config,
             List<DeadLetter> letters,
-            Map<Long, DeadLetterSink.Failure> failed) {
+            Map<Long, DeadLetterSink.Failure> failed,
+            int bytesMax) {
         long groupEpoch = state.loadedHead().getBaseEpoch();
         return ShareLogReader.async(
                         reader.executor(context.ports.readers(), letters.get(0).offset()),
-                        () -> copy(reader, letters, groupEpoch, failed))
+                        () -> copy(reader, letters, groupEpoch, failed, bytesMax))
                 .thenCompose(copies -> {
                     ShareLogReader.Read read = copies.read();
                     return copies.entries().isEmpty()
@@ -110,16 +145,20 @@ final class DeadLetterWriter {
                 });
     }
 
-    /** Runs on a reader thread. */
+    /** Runs on a reader thread. Has no entries if a record needs {@link #writeLarge}. */
     private Copies copy(
             ShareLogReader reader,
             List<DeadLetter> letters,
             long groupEpoch,
-            Map<Long, DeadLetterSink.Failure> failed) {
+            Map<Long, DeadLetterSink.Failure> failed,
+            int bytesMax) {
         Map<Long, DeadLetter> byOffset = new TreeMap<>();
         letters.forEach(letter -> byOffset.put(letter.offset(), letter));
         ShareLogReader.Read read = reader.read(
-                List.copyOf(byOffset.keySet()), context.topic, letters.get(0).sizeBytes(), RECORD_BYTES_MAX);
+                List.copyOf(byOffset.keySet()), context.topic, letters.get(0).sizeBytes(), bytesMax);
+        if (bytesMax < RECORD_BYTES_MAX && !read.tooLarge().isEmpty()) {
+            return new Copies(read, List.of());
+        }
         Map<Long, ConsumedRecord.Builder> records = new TreeMap<>();
         read.records().forEach(record -> records.put(record.getOffset(), record));
         read.tooLarge()

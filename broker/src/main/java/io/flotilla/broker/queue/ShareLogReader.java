@@ -68,8 +68,11 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     /** A guess of what batch headers add to a record in the log. If it is too low, another read follows. */
     private static final int BATCH_OVERHEAD_BYTES = 16;
 
-    /** @param end the offset after the scanned ones */
-    public record Scan(List<ScannedRecord> records, long end, int leaderEpoch) {}
+    /**
+     * @param end the offset after the scanned ones
+     * @param hidden how many of those hold markers or aborted records
+     */
+    public record Scan(List<ScannedRecord> records, long end, int leaderEpoch, long hidden) {}
 
     /**
      * The outcome for the leading offsets of a read; any others did not fit.
@@ -159,6 +162,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     public Scan scan(long from, int limit, ShareGroupConfig config, long nowMs) {
         List<ScannedRecord> records = new ArrayList<>();
         long end = from;
+        long hidden = 0;
         int leaderEpoch = 0;
         long uncompressedBytes = 0;
         for (Batch next : batches(from, SCAN_BYTES)) {
@@ -166,9 +170,13 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
             leaderEpoch = batch.leaderEpoch();
             if (next.visible()) {
                 scanBatch(batch, from, limit, config, records);
+            } else if (batch.recordCount() > 0) {
+                hidden += batch.nextOffset() - Math.max(from, batch.baseOffset());
+            } else if (batch.lastMarkerOffset() >= from) {
+                hidden++;
             }
             if (records.size() == limit) {
-                return new Scan(records, records.get(limit - 1).offset() + 1, leaderEpoch);
+                return new Scan(records, records.get(limit - 1).offset() + 1, leaderEpoch, hidden);
             }
             end = batch.nextOffset();
             uncompressedBytes += batch.uncompressedSize();
@@ -176,7 +184,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
                 break;
             }
         }
-        return new Scan(records, end, leaderEpoch);
+        return new Scan(records, end, leaderEpoch, hidden);
     }
 
     /** Scans the records at the offsets, which must be below the readable end. Leaves out those that are missing. */

@@ -2,11 +2,14 @@ package io.flotilla.broker.queue;
 
 import io.flotilla.broker.group.EventTime;
 import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.network.MemoryPool;
+import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.context.CommittedLogPublisher;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.share.AcquireParams;
 import io.flotilla.broker.share.Acquisition;
+import io.flotilla.broker.share.FailurePolicy;
 import io.flotilla.broker.share.LockAck;
 import io.flotilla.broker.share.LockAction;
 import io.flotilla.broker.share.ShareErrors;
@@ -66,6 +69,8 @@ final class SharePartitionLeader {
     private static final AcquireParams PURGE_PARAMS = new AcquireParams(null, 0, 0, 0, false);
 
     private final ShareContext context;
+    private final Shared shared;
+    private final PendingPurges purges;
     private final Runnable onUnloaded;
     private final long createdNanos;
     private final ShareQuota.Account memory;
@@ -83,14 +88,11 @@ final class SharePartitionLeader {
     private final Deque<EventTime> uncommitted = new ArrayDeque<>();
 
     private ShareGroupConfig config = ShareGroupConfig.DEFAULT;
+    private FailurePolicy failurePolicy = FailurePolicy.HOLD;
     private long configRevision = -1;
     private @Nullable Running running;
     private boolean loading;
     private boolean scanning;
-    private boolean purgeRequested;
-
-    /** As of the current {@link #run}. */
-    private long readableEnd;
 
     /**
      * The deadlines of the woken requests that have not come back, oldest first. As many records are withheld from all
@@ -105,6 +107,14 @@ final class SharePartitionLeader {
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
     private long timerNanos = Long.MAX_VALUE;
 
+    /**
+     * What a leader shares with others.
+     *
+     * @param largeLetters the broker's heap for copying large records
+     * @param dropWarning the group's, so that one group cannot silence another
+     */
+    record Shared(ControlLoop loop, MemoryPool largeLetters, ThrottledWarning dropWarning) {}
+
     private record Running(SharePartition state, ShareStateWriter writer, DeadLetterWriter deadLetters) {}
 
     /** @param operation returns what to do once its changes are durable */
@@ -115,13 +125,16 @@ final class SharePartitionLeader {
 
     SharePartitionLeader(
             SharePorts ports,
-            ControlLoop loop,
+            Shared shared,
             String group,
             String topic,
             Partition partition,
             int leaderEpoch,
             Runnable onUnloaded) {
+        ControlLoop loop = shared.loop();
+        this.shared = shared;
         this.context = new ShareContext(ports, loop, group, topic, partition, leaderEpoch, this::advance);
+        this.purges = new PendingPurges(context);
         this.onUnloaded = onUnloaded;
         this.memory = ports.quota().open(group, () -> loop.execute(context::wake));
         this.watcher = changed -> loop.execute(context::wake);
@@ -192,18 +205,9 @@ final class SharePartitionLeader {
     }
 
     void purge(long endOffset, CompletableFuture<PurgedRecords> result) {
-        purgeRequested = true;
-        update(
-                (state, now) -> {
-                    long end = Math.min(endOffset, readableEnd);
-                    long count = state.purge(end, context.leaderEpoch);
-                    LOG.info("Purging {} records below offset {} from {}", count, end, context);
-                    return PurgedRecords.newBuilder()
-                            .setCount(count)
-                            .setEndOffset(end)
-                            .build();
-                },
-                result);
+        lastUsedNanos = context.ports.clock().nanos();
+        purges.add(endOffset, result);
+        context.wake();
     }
 
     // ---- the event loop ------------------------------------------------------------------------------------------
@@ -241,6 +245,7 @@ final class SharePartitionLeader {
         }
         configRevision = image.revision();
         config = image.shareGroupConfig(context.group);
+        image.topics().withId(id().topic()).ifPresent(topic -> failurePolicy = FailurePolicy.of(topic, context.group));
         return image.topics()
                 .partition(id())
                 .filter(state ->
@@ -255,11 +260,11 @@ final class SharePartitionLeader {
         }
         loading = true;
         AcquireParams first = waiting.isEmpty()
-                ? (purgeRequested ? PURGE_PARAMS : null)
+                ? (purges.isEmpty() ? null : PURGE_PARAMS)
                 : waiting.iterator().next().params;
         context.then(ShareStateLoader.load(context, reader, config, first, loadBytes), this::onLoaded, error -> {
             memory.settle(0, 0);
-            if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && purgeRequested) {
+            if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && !purges.isEmpty()) {
                 loading = false;
             } else if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
                 failUpdates(error);
@@ -278,7 +283,7 @@ final class SharePartitionLeader {
             memory.settle(0, 0);
             return;
         }
-        var state = new SharePartition(loaded.state(), config, context.now());
+        var state = new SharePartition(loaded.state(), config, failurePolicy, context.now());
         if (loaded.logEnd() < state.nextOffset()) {
             LOG.warn(
                     "Rewinding {} from offset {} to {}: the log does not have those records",
@@ -288,7 +293,7 @@ final class SharePartitionLeader {
             state.truncateTo(loaded.logEnd());
         }
         var writer = new ShareStateWriter(context, state, this::unload);
-        running = new Running(state, writer, new DeadLetterWriter(context, state, writer));
+        running = new Running(state, writer, new DeadLetterWriter(context, state, writer, shared.largeLetters()));
         limitMemory(running, context.now());
         memory.settle(state.heapBytes(), state.parkedBytes());
         LOG.debug(
@@ -298,13 +303,13 @@ final class SharePartitionLeader {
     private void run(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
         state.configure(config);
+        state.setFailurePolicy(failurePolicy);
         state.tick(uncommitted.isEmpty() ? now : uncommitted.element());
-        state.advanceLogStart(reader.log().view().logStart()); // a purge must not count deleted records
-        readableEnd = reader.readableEnd();
         for (Update update : takeUpdates()) {
             loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure(), update.deferrable());
         }
         state.advanceLogStart(reader.log().view().logStart());
+        purges.advance(state, loaded.writer(), reader);
         boolean wanted = !waiting.isEmpty();
         boolean stalled = loaded.writer().isStalled(now.nanos());
         while (!woken.isEmpty() && woken.element() <= now.nanos()) {
@@ -316,7 +321,7 @@ final class SharePartitionLeader {
         boolean mayRespond = false;
         if (!scanning) {
             limitMemory(loaded, now);
-            boolean caughtUp = !wanted || !scan(state, reader, now);
+            boolean caughtUp = (!wanted && purges.isEmpty()) || !scan(state, reader, now);
             mayRespond = caughtUp || now.nanos() - firstExpiredNanos > CATCH_UP_NANOS;
         }
         if (mayRespond && !stalled) {
@@ -326,6 +331,7 @@ final class SharePartitionLeader {
             }
         }
         loaded.deadLetters().advance(reader, config);
+        logDrops(state);
         long writeNanos = loaded.writer().advance(now.nanos(), lastUsedNanos);
         memory.charge(state.heapBytes(), state.parkedBytes());
         boolean idle = now.nanos() - lastUsedNanos > IDLE_NANOS
@@ -339,6 +345,16 @@ final class SharePartitionLeader {
                     state.nextDeadlineMs() - (uncommitted.isEmpty() ? now : uncommitted.element()).wallMs());
             long tickNanos = woken.isEmpty() ? TICK_NANOS : woken.element() - now.nanos();
             schedule(now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, tickNanos)));
+        }
+    }
+
+    private void logDrops(SharePartition state) {
+        SharePartition.Drops drops = state.takeDrops();
+        if (drops != null) {
+            shared.dropWarning()
+                    .warn("Dropped " + drops.count() + " failed records of " + context + ", the last at offset "
+                            + drops.offset() + " (" + drops.cause()
+                            + "); set errors.deadletterqueue.topic.name to keep them");
         }
     }
 
@@ -439,7 +455,12 @@ final class SharePartitionLeader {
                     state.scanBytes(limit, limit),
                     reader.executor(context.ports.readers(), from),
                     () -> reader.scan(from, limit, current, now.wallMs()),
-                    scan -> state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
+                    scan -> {
+                        if (state.nextOffset() == from) { // otherwise a purge or retention has counted some of it
+                            state.onCompacted(scan.end() - from - scan.records().size() - scan.hidden());
+                            state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now());
+                        }
+                    });
         }
         return rescan != null || limit > 0;
     }
@@ -458,6 +479,7 @@ final class SharePartitionLeader {
                 },
                 error -> {
                     endScan(state);
+                    purges.onScanFailed();
                     failRequests(error);
                 });
     }
@@ -491,6 +513,7 @@ final class SharePartitionLeader {
         timer.cancel();
         context.partition.publisher().unwatch(watcher);
         memory.close();
+        purges.close(reason);
         failUpdates(reason);
         failRequests(reason);
         if (running != null) {

@@ -3,6 +3,8 @@ package io.flotilla.broker.queue;
 import io.flotilla.broker.group.EventTime;
 import io.flotilla.broker.log.segment.ReadClass;
 import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.network.MemoryPool;
+import io.flotilla.broker.network.ThrottledWarning;
 import io.flotilla.broker.partition.Partition;
 import io.flotilla.broker.partition.request.CommittedLog;
 import io.flotilla.broker.share.AcquireParams;
@@ -37,21 +39,28 @@ public final class SharePartitionManager {
 
     private final SharePorts ports;
     private final List<Shard> shards;
+    private final MemoryPool largeLetters;
 
     /** The groups of one loop. */
     private record Shard(ControlLoop loop, Map<String, Group> groups) {}
 
     private static final class Group {
         final Map<PartitionId, SharePartitionLeader> partitions = new TreeMap<>();
+        final SharePartitionLeader.Shared shared;
 
         /** Rotates the partition that a request tries first. */
         int requests;
+
+        Group(SharePartitionLeader.Shared shared) {
+            this.shared = shared;
+        }
     }
 
     private volatile boolean stopped;
 
     public SharePartitionManager(SharePorts ports, List<ControlLoop> loops) {
         this.ports = ports;
+        this.largeLetters = new MemoryPool(ports.quota().limitBytes() / 2, bytes -> {});
         this.shards =
                 loops.stream().map(loop -> new Shard(loop, new TreeMap<>())).toList();
     }
@@ -199,9 +208,15 @@ public final class SharePartitionManager {
             if (leader != null) {
                 leader.unload(ShareErrors.unloaded("the leader epoch has changed"));
             }
-            Group known = shard.groups().computeIfAbsent(group, name -> new Group());
+            Group known = shard.groups()
+                    .computeIfAbsent(
+                            group,
+                            name -> new Group(new SharePartitionLeader.Shared(
+                                    shard.loop(),
+                                    largeLetters,
+                                    new ThrottledWarning(SharePartitionLeader.class, ports.clock()))));
             leader = new SharePartitionLeader(
-                    ports, shard.loop(), group, topic.name(), partition, state.leaderEpoch(), () -> {
+                    ports, known.shared, group, topic.name(), partition, state.leaderEpoch(), () -> {
                         known.partitions.remove(id);
                         if (known.partitions.isEmpty()) {
                             shard.groups().remove(group);

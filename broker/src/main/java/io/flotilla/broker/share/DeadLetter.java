@@ -1,14 +1,20 @@
 package io.flotilla.broker.share;
 
+import io.flotilla.proto.internal.v1.DeadLetterCause;
+
 /** A failed record that has yet to be written to the dead-letter topic. */
 public record DeadLetter(long offset, int deliveryCount, int sizeBytes, String message) {
 
-    static DeadLetter of(ShareRecord record) {
-        String cause = switch (record.cause) {
+    static String describe(DeadLetterCause cause) {
+        return switch (cause) {
             case DEAD_LETTER_CAUSE_DELIVERY_LIMIT -> "delivery count limit reached";
             case DEAD_LETTER_CAUSE_EXPIRED -> "expired";
             case DEAD_LETTER_CAUSE_REJECTED, DEAD_LETTER_CAUSE_UNSPECIFIED, UNRECOGNIZED -> "rejected";
         };
+    }
+
+    static DeadLetter of(ShareRecord record) {
+        String cause = describe(record.cause);
         return new DeadLetter(
                 record.offset,
                 record.deliveries,

@@ -280,7 +280,14 @@ public final class ShareGroups {
                         .anyMatch(other -> other.head != null && other.head.getTopicPartitions() <= id.partition());
     }
 
-    private boolean startsAtEarliest(String group) {
+    /** How many partitions the topic had when this share partition was created or reset; 0 if it does not exist. */
+    public int topicPartitions(String group, PartitionId id) {
+        StoredSharePartition stored = store.get(group, id);
+        return stored == null || stored.head == null ? 0 : stored.head.getTopicPartitions();
+    }
+
+    /** Whether the group's new share partitions start at the earliest offset, unless a config says otherwise. */
+    public boolean startsAtEarliest(String group) {
         var partitions = store.groups.get(group);
         return partitions != null
                 && partitions.values().stream().anyMatch(other -> other.head != null && other.head.getFromEarliest());

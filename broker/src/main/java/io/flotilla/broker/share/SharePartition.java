@@ -1,6 +1,7 @@
 package io.flotilla.broker.share;
 
 import io.flotilla.broker.group.EventTime;
+import io.flotilla.broker.share.RemovalCounts.Kind;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
@@ -47,6 +48,10 @@ public final class SharePartition {
     private static final int WRITE_BYTES = 1 << 20;
     private static final int WRITE_PAGES_MAX = 500;
 
+    /** Keeps a consumer that rejects every dead letter of a queue from spinning. */
+    private static final long REJECTED_WAIT_MS = 1_000;
+
+    private final RemovalCounts removals = new RemovalCounts();
     private final UnfinishedRecords records = new UnfinishedRecords();
     private final ParkingPolicy parking = new ParkingPolicy(records);
     private final ShareHead loadedHead;
@@ -58,6 +63,8 @@ public final class SharePartition {
     private final Map<Lock, LockAction> revoked = new LinkedHashMap<>();
 
     private ShareGroupConfig config;
+    private FailurePolicy failurePolicy;
+    private @Nullable Drops drops;
 
     /** The state epoch in the high 32 bits, and a counter in the low ones. */
     private long lastLockId;
@@ -79,14 +86,24 @@ public final class SharePartition {
      */
     public record Rescan(long page, ParkedRecords summary, NavigableSet<Long> offsets, int limit) {}
 
+    /** Failed records that were dropped, with the offset and cause of the last one. */
+    public record Drops(long count, long offset, String cause) {}
+
     private record Lock(long offset, long id) {}
+
+    /** For a topic that is not retained for the group. */
+    public SharePartition(LoadedShareState stored, ShareGroupConfig config, EventTime now) {
+        this(stored, config, FailurePolicy.DROP, now);
+    }
 
     /**
      * Releases the locks of Kafka members, which drop their acknowledgements when the leader changes, unless keys are
      * ordered.
      */
-    public SharePartition(LoadedShareState stored, ShareGroupConfig config, EventTime now) {
+    public SharePartition(
+            LoadedShareState stored, ShareGroupConfig config, FailurePolicy failurePolicy, EventTime now) {
         this.config = config;
+        this.failurePolicy = failurePolicy;
         this.loadedHead = stored.getHead();
         this.stateEpoch = stored.getHead().getStateEpoch();
         this.baseEpoch = stored.getHead().getBaseEpoch();
@@ -119,6 +136,10 @@ public final class SharePartition {
 
     public void configure(ShareGroupConfig next) {
         config = next;
+    }
+
+    public void setFailurePolicy(FailurePolicy next) {
+        failurePolicy = next;
     }
 
     // ---- the log -------------------------------------------------------------------------------------------------
@@ -186,7 +207,7 @@ public final class SharePartition {
         }
         scanned.forEach(record -> found.add(ShareRecord.of(record, now.wallMs())));
         found.sort(UnfinishedRecords.BY_OFFSET);
-        progress.setLost(progress.getLost() + page.count() - found.size());
+        removals.add(Kind.LOST, page.baseOffset(), (long) page.count() - found.size());
         parking.addRescanned(page, found, rescan.limit(), now.wallMs());
     }
 
@@ -204,6 +225,11 @@ public final class SharePartition {
                     .toList());
             progress.setNextOffset(end).setScannedEpoch(leaderEpoch);
         }
+    }
+
+    /** Counts the records that a scan from {@link #nextOffset} no longer found. Call it before {@link #onScanned}. */
+    public void onCompacted(long count) {
+        removals.add(Kind.LOST, nextOffset(), count);
     }
 
     public boolean isFinished(long offset) {
@@ -248,12 +274,8 @@ public final class SharePartition {
         List<ShareRecord> lost = records.byOffset.headMap(logStart).values().stream()
                 .filter(record -> !record.isLocked())
                 .toList();
-        lost.forEach(records::remove);
-        progress.setLost(progress.getLost()
-                + lost.size()
-                + records.removeParkedBelow(logStart)
-                + Math.max(0, logStart - nextOffset()));
-        progress.setNextOffset(Math.max(logStart, nextOffset()));
+        lost.forEach(record -> remove(record, Kind.LOST));
+        skipTo(logStart, Kind.LOST);
     }
 
     /**
@@ -264,13 +286,32 @@ public final class SharePartition {
      */
     public long purge(long end, int leaderEpoch) {
         List<ShareRecord> purged = List.copyOf(records.byOffset.headMap(end).values());
-        purged.forEach(records::remove);
-        long count = purged.size() + records.removeParkedBelow(end);
+        purged.forEach(record -> remove(record, Kind.PURGED));
         if (end > nextOffset()) {
-            count += end - nextOffset();
-            progress.setNextOffset(end).setScannedEpoch(leaderEpoch);
+            progress.setScannedEpoch(leaderEpoch);
         }
-        progress.setPurged(progress.getPurged() + count);
+        return purged.size() + skipTo(end, Kind.PURGED);
+    }
+
+    private void remove(ShareRecord record, Kind kind) {
+        records.remove(record);
+        removals.add(kind, record.offset, 1);
+    }
+
+    /** Finishes the parked records and the unscanned offsets below an offset, and returns their number. */
+    private long skipTo(long end, Kind kind) {
+        long count = 0;
+        for (long first = records.parked.firstOffset(); first < end; first = records.parked.firstOffset()) {
+            long pageEnd = (first / SharePages.OFFSETS + 1) * SharePages.OFFSETS;
+            long removed = records.removeParkedBelow(Math.min(end, pageEnd));
+            removals.add(kind, first, removed);
+            count += removed;
+        }
+        if (end > nextOffset()) {
+            removals.addRange(kind, nextOffset(), end);
+            count += end - nextOffset();
+            progress.setNextOffset(end);
+        }
         return count;
     }
 
@@ -306,8 +347,10 @@ public final class SharePartition {
         boolean alone = false;
         while (!alone && acquirable(readableEnd) > 0) {
             ShareRecord record = records.deliverable.first();
-            if (config.ttlMs() >= 0 && now.expiryMs() - record.sinceMs > config.ttlMs()) {
-                fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_EXPIRED, "");
+            if (config.ttlMs() >= 0
+                    && now.expiryMs() - record.sinceMs > config.ttlMs()
+                    && !applies(FailurePolicy.RETRY)) {
+                fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_EXPIRED, "", now);
                 continue;
             }
             alone = record.deliveries > 0 && record.deliveries + 1 >= config.deliveriesMax();
@@ -388,7 +431,8 @@ public final class SharePartition {
         return record.lockId == ack.lockId()
                 && (ack.action() == LockAction.RELEASE
                         || (ack.action() == LockAction.REJECT
-                                && record.state == ShareState.SHARE_STATE_DEAD_LETTERING));
+                                && (record.state == ShareState.SHARE_STATE_DEAD_LETTERING
+                                        || applies(FailurePolicy.RETRY))));
     }
 
     /**
@@ -452,7 +496,8 @@ public final class SharePartition {
 
     private void apply(ShareRecord record, LockAction action, long delayMs, String reason, EventTime now) {
         switch (action) {
-            case ACCEPT, GAP -> records.remove(record);
+            case ACCEPT -> records.remove(record);
+            case GAP -> remove(record, Kind.LOST);
             case RENEW ->
                 records.move(
                         record,
@@ -461,7 +506,7 @@ public final class SharePartition {
             case RELEASE -> retry(record, delayMs, reason, now);
             case REJECT -> {
                 unlock(record, action);
-                fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED, reason);
+                fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED, reason, now);
             }
             case UNDO -> {
                 unlock(record, action);
@@ -489,7 +534,7 @@ public final class SharePartition {
         unlock(record, LockAction.RELEASE);
         long waitMs = delayMs < 0 ? config.backoffMsAfter(record.deliveries) : delayMs;
         if (record.deliveries >= config.deliveriesMax()) {
-            fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_DELIVERY_LIMIT, reason);
+            fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_DELIVERY_LIMIT, reason, now);
         } else if (waitMs > 0) {
             records.move(record, ShareState.SHARE_STATE_WAITING, now.wallMs() + waitMs);
         } else {
@@ -499,15 +544,35 @@ public final class SharePartition {
 
     // ---- dead letters --------------------------------------------------------------------------------------------
 
-    private void fail(ShareRecord record, DeadLetterCause cause, String reason) {
-        if (config.deadLetterTopic().isEmpty()) {
-            records.remove(record);
-            progress.setDropped(progress.getDropped() + 1);
+    private boolean applies(FailurePolicy policy) {
+        return failurePolicy == policy && config.deadLetterTopic().isEmpty();
+    }
+
+    private void fail(ShareRecord record, DeadLetterCause cause, String reason, EventTime now) {
+        if (applies(FailurePolicy.DROP)) {
+            remove(record, Kind.DROPPED);
+            drops = new Drops(drops == null ? 1 : drops.count() + 1, record.offset, DeadLetter.describe(cause));
+        } else if (applies(FailurePolicy.RETRY)) {
+            records.move(record, ShareState.SHARE_STATE_WAITING, now.wallMs() + REJECTED_WAIT_MS);
         } else {
             record.cause = cause;
             record.reason = records.deadLettering.size() < REASONS_MAX ? reason : "";
             records.move(record, ShareState.SHARE_STATE_DEAD_LETTERING, 0);
         }
+    }
+
+    /** Applies the failure policy to the pending dead letters, if the group no longer has a dead-letter topic. */
+    public void cancelDeadLetters(EventTime now) {
+        if (applies(FailurePolicy.DROP) || applies(FailurePolicy.RETRY)) {
+            List.copyOf(records.deadLettering).forEach(record -> fail(record, record.cause, "", now));
+        }
+    }
+
+    /** Those since the last call; null if there are none. */
+    public @Nullable Drops takeDrops() {
+        Drops taken = drops;
+        drops = null;
+        return taken;
     }
 
     public boolean hasDeadLetters() {
@@ -519,13 +584,11 @@ public final class SharePartition {
         return records.deadLettering.stream().limit(max).map(DeadLetter::of).toList();
     }
 
-    /** @param written false if the record is gone from the log, or the group no longer has a dead-letter topic */
+    /** @param written false if the record is gone from the log */
     public void finishDeadLetter(long offset, boolean written) {
         ShareRecord record = records.byOffset.get(offset);
         if (record != null && record.state == ShareState.SHARE_STATE_DEAD_LETTERING) {
-            records.remove(record);
-            progress.setDeadLettered(progress.getDeadLettered() + (written ? 1 : 0));
-            progress.setDropped(progress.getDropped() + (written ? 0 : 1));
+            remove(record, written ? Kind.DEAD_LETTERED : Kind.LOST);
         }
     }
 
@@ -597,6 +660,7 @@ public final class SharePartition {
         int bytes = 0;
         for (long number : records.changedPages) {
             if (bytes >= WRITE_BYTES || write.getPagesCount() == WRITE_PAGES_MAX) {
+                removals.drainTo(progress, number);
                 writes.add(seal(
                         write,
                         ++writeNumber,
@@ -609,6 +673,7 @@ public final class SharePartition {
             write.addPages(page);
         }
         records.changedPages.clear();
+        removals.drainTo(progress, Long.MAX_VALUE);
         writeNumber += changed ? 1 : 0;
         writes.add(seal(write, writeNumber, nextOffset()));
         return writes;

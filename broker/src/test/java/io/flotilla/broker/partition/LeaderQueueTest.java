@@ -1,6 +1,5 @@
 package io.flotilla.broker.partition;
 
-import io.flotilla.proto.internal.v1.PurgeRecords;
 import static io.flotilla.broker.metadata.Cluster.ORDERS_0;
 import static io.flotilla.broker.partition.PartitionFixture.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -29,6 +28,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
+import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ReopenRecords;
 import io.flotilla.proto.internal.v1.ReopenedRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
@@ -205,16 +205,23 @@ class LeaderQueueTest {
         leader.settle().writeMarker(TransactionalBatches.marker(5, 0, false));
         produce();
         produce();
-        var request = PurgeRecords.newBuilder().setPartition(ShareGroups.message(ORDERS_0)).setEndOffset(4).build();
+        var request = PurgeRecords.newBuilder()
+                .setPartition(ShareGroups.message(ORDERS_0))
+                .setEndOffset(4)
+                .build();
 
         assertThat(settled(queues.purge(GROUP, request))).isCompletedWithValueMatching(done -> done.getCount() == 2);
         queues.unload(GROUP);
         assertThat(settled(queues.purge(GROUP, request))).isCompletedWithValueMatching(done -> done.getCount() == 0);
 
-        var stored = settled(queues.update(GROUP, ORDERS_0, (state, now) -> state.loadedHead().getProgress())).join();
+        var stored = settled(queues.update(
+                        GROUP, ORDERS_0, (state, now) -> state.loadedHead().getProgress()))
+                .join();
         assertThat(stored.getPurged()).isEqualTo(2);
         assertThat(stored.getLost()).isZero();
-        assertThat(locked(receive()).records()).extracting(Acquisition.Delivery::offset).containsExactly(4L);
+        assertThat(locked(receive()).records())
+                .extracting(Acquisition.Delivery::offset)
+                .containsExactly(4L);
     }
 
     @Test
@@ -222,7 +229,11 @@ class LeaderQueueTest {
         image = image.withFeatureLevel(FeatureRange.QUEUES);
         produce();
         produce();
-        var purged = queues.purge(GROUP, PurgeRecords.newBuilder().setPartition(ShareGroups.message(ORDERS_0)).build());
+        var purged = queues.purge(
+                GROUP,
+                PurgeRecords.newBuilder()
+                        .setPartition(ShareGroups.message(ORDERS_0))
+                        .build());
         loop.run();
         loop.pass(3_000); // the load waits for the partition's loop
         assertThat(purged).isNotDone();

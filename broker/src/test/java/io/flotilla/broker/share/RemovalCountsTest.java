@@ -1,6 +1,7 @@
 package io.flotilla.broker.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.proto.internal.v1.ShareProgress;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -13,18 +14,26 @@ class RemovalCountsTest {
 
     @Test
     void repeatedPurgeCountsEachRecordOnce() {
-        assertThat(interruptAndRepeat(partition -> partition.purge(END, 1)).getPurged()).isEqualTo(5_700);
+        assertThat(interruptAndRepeat(partition -> partition.purge(END, 1)).getPurged())
+                .isEqualTo(5_700);
     }
 
     @Test
     void retentionCountsEachRecordOnce() {
-        assertThat(interruptAndRepeat(partition -> partition.advanceLogStart(END)).getLost()).isEqualTo(5_700);
+        assertThat(interruptAndRepeat(partition -> partition.advanceLogStart(END))
+                        .getLost())
+                .isEqualTo(5_700);
     }
 
     private static ShareProgress interruptAndRepeat(Consumer<SharePartition> removal) {
         var queue = new ShareFixture();
-        queue.partition.onScanned(LongStream.range(0, 700)
-                .mapToObj(page -> new ScannedRecord(page * SharePages.OFFSETS, 0, 0, 0, 0, 100)).toList(), SCANNED_END, 1, queue.now());
+        queue.partition.onScanned(
+                LongStream.range(0, 700)
+                        .mapToObj(page -> new ScannedRecord(page * SharePages.OFFSETS, 0, 0, 0, 0, 100))
+                        .toList(),
+                SCANNED_END,
+                1,
+                queue.now());
         queue.commit();
         removal.accept(queue.partition);
         var writes = queue.partition.takeWrites();
@@ -34,6 +43,11 @@ class RemovalCountsTest {
         queue.failOver();
         removal.accept(queue.partition);
         queue.commit();
-        return queue.groups.describe(ShareFixture.GROUP, queue.now()).value().partitions().get(0).progress();
+        return queue.groups
+                .describe(ShareFixture.GROUP, queue.now())
+                .value()
+                .partitions()
+                .get(0)
+                .progress();
     }
 }

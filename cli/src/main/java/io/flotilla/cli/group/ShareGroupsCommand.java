@@ -216,7 +216,7 @@ public final class ShareGroupsCommand implements Callable<Integer> {
 
     private void describe(Admin admin, Set<String> chosen) throws IOException {
         String partitionKeys = "group topic partition startOffset lag lagSeconds locked waiting deadLettering"
-                + (verbose || output.isJson() ? " redelivered deadLettered dropped lost" : "");
+                + (verbose || output.isJson() ? " redelivered deadLettered dropped lost purged" : "");
         var report = new RowsReport(
                 members
                         ? "group consumerId host clientId topics"
@@ -257,7 +257,8 @@ public final class ShareGroupsCommand implements Callable<Integer> {
                             each.redelivered(),
                             each.deadLettered(),
                             each.dropped(),
-                            each.lost()));
+                            each.lost(),
+                            each.purged()));
         }
     }
 

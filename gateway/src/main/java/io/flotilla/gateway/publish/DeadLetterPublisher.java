@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.model.record.RecordDelay;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Header;
@@ -30,6 +31,9 @@ public record DeadLetterPublisher(PublishApi publish, Supplier<MetadataImage> im
         implements DeadLetterSink {
     /** The most topics that one record may fail in, which bounds its path header. */
     private static final int PATH_MAX = 32;
+
+    /** With the nine of a dead letter, the most headers that a redrive can receive. */
+    private static final int HEADERS_MAX = 10_000 - 9;
 
     @Override
     public CompletableFuture<?> write(String group, String topic, List<Entry> entries) {
@@ -52,8 +56,11 @@ public record DeadLetterPublisher(PublishApi publish, Supplier<MetadataImage> im
                         entry,
                         "the record has already failed in '" + topic + "', or in " + PATH_MAX
                                 + " other topics; choose a dead-letter topic that forms no cycle");
-            } else if (whole && !entry.whole()) {
-                refuse(entry, "the record is too large to copy, or has too many headers; purge it, or reset the group");
+            } else if (whole && (!entry.whole() || entry.record().getHeadersCount() > HEADERS_MAX)) {
+                refuse(
+                        entry,
+                        "its dead letter would exceed 16 MiB or 10,000 headers; save the record with a consumer,"
+                                + " and remove it with delete-records once it is the oldest");
             } else {
                 allowed.add(
                         copy ? entry : entry.with(withoutContent(entry.record()).build()));
@@ -144,6 +151,7 @@ public record DeadLetterPublisher(PublishApi publish, Supplier<MetadataImage> im
         PublishRecord.Builder record = PublishRecord.newBuilder();
         source.getHeadersList().stream()
                 .filter(header -> !header.getKey().startsWith(DeadLetterHeaders.PREFIX))
+                .filter(header -> !header.getKey().equals(RecordDelay.HEADER)) // its delay has passed
                 .forEach(record::addHeaders);
         if (source.hasKey()) {
             record.setKey(source.getKey());

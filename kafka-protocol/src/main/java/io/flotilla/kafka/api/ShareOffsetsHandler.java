@@ -69,7 +69,7 @@ record ShareOffsetsHandler(KafkaContext context, KafkaRequest request, CallConte
         return CompletableFuture.completedFuture(DescribeShareGroupRequest.newBuilder()
                         .setGroup(wanted.groupId())
                         .build())
-                .thenCompose(describe -> context.shareAdmin().describe(describe, caller))
+                .thenCompose(describe -> context.shareAdmin().describeStored(describe, caller))
                 .handle((found, failure) -> {
                     var response = new DescribeShareGroupOffsetsResponseGroup().setGroupId(wanted.groupId());
                     if (failure != null && KafkaErrors.of(failure).code() != ErrorCode.GROUP_ID_NOT_FOUND) {

@@ -4,8 +4,7 @@ import io.flotilla.broker.api.group.GroupLag;
 import io.flotilla.broker.api.group.GroupLagCollector;
 import io.flotilla.broker.api.share.ShareLag;
 import io.flotilla.broker.api.share.ShareLagCollector;
-import io.flotilla.broker.share.SharePartitionSummary;
-import io.flotilla.proto.internal.v1.ShareProgress;
+import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,22 +59,17 @@ public final class GroupLagMetrics implements MetricGroup {
     }
 
     private static void read(ShareLag lag, Readings readings) {
-        SharePartitionSummary stored = lag.stored();
-        ShareProgress counts = stored.progress();
+        SharePartitionDescription counts = lag.partition();
         Map<String, String> labels = Map.of(
-                "group",
-                lag.group(),
-                "topic",
-                lag.topic(),
-                "partition",
-                Integer.toString(stored.id().partition()));
-        readings.gauge("share_group_locked", "Records that consumers hold.", labels, stored.locked());
-        readings.gauge("share_group_waiting", "Records that wait for a delay or a back-off.", labels, stored.waiting());
+                "group", lag.group(), "topic", counts.getTopic(), "partition", Integer.toString(counts.getPartition()));
+        readings.gauge("share_group_locked", "Records that consumers hold.", labels, counts.getLocked());
+        readings.gauge(
+                "share_group_waiting", "Records that wait for a delay or a back-off.", labels, counts.getWaiting());
         readings.gauge(
                 "share_group_dead_lettering",
                 "Failed records that wait for their dead letter.",
                 labels,
-                stored.deadLettering());
+                counts.getDeadLettering());
         readings.gauge(
                 "share_group_dead_letters_blocked",
                 "1 if a config or an ACL prevents dead letters.",
@@ -90,20 +84,21 @@ public final class GroupLagMetrics implements MetricGroup {
                 counts.getDeadLettered());
         readings.counter(
                 "share_group_dropped_total", "Failed records that have no dead letter.", labels, counts.getDropped());
-        lag.backlog().ifPresent(backlog -> {
+        readings.counter("share_group_purged_total", "Records removed by a purge.", labels, counts.getPurged());
+        if (counts.hasDepth()) {
             readings.gauge("share_group_depth", "Records that a share group has yet to finish.", labels, (double)
-                    backlog.depth());
+                    counts.getDepth());
             readings.gauge(
                     "share_group_oldest_age_seconds",
                     "Age of the oldest unfinished record that is due.",
                     labels,
-                    backlog.oldestAgeMs() / MS_PER_SECOND);
+                    counts.getOldestAgeMs() / MS_PER_SECOND);
             readings.counter(
                     "share_group_lost_total",
                     "Records deleted from the log before they were finished.",
                     labels,
-                    backlog.lost());
-        });
+                    counts.getLost());
+        }
     }
 
     /** Empty on a failure or timeout, so that the scrape still returns the other metrics. */

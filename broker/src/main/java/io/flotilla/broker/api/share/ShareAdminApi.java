@@ -8,7 +8,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.group.PartitionLagClient;
-import io.flotilla.broker.api.group.PartitionLagClient.PartitionOffset;
 import io.flotilla.broker.group.GroupRequestValidation;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.security.Authorizer;
@@ -45,16 +44,13 @@ import io.flotilla.proto.v1.DescribeShareGroupResponse;
 import io.flotilla.proto.v1.ListShareGroupsRequest;
 import io.flotilla.proto.v1.ListShareGroupsResponse;
 import io.flotilla.proto.v1.ListedShareGroup;
-import io.flotilla.proto.v1.PartitionLag;
 import io.flotilla.proto.v1.RedriveRequest;
 import io.flotilla.proto.v1.RedriveResponse;
 import io.flotilla.proto.v1.ResetShareGroupOffsetsRequest;
 import io.flotilla.proto.v1.ResetShareGroupOffsetsResponse;
 import io.flotilla.proto.v1.ShareGroupMember;
 import io.flotilla.proto.v1.ShareOffsetsResult;
-import io.flotilla.proto.v1.SharePartitionDescription;
 import io.flotilla.proto.v1.ShareStartOffset;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,7 +58,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Administers share groups through any broker, for every protocol; share_groups.proto describes the requests. An
@@ -113,7 +108,17 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
 
     public CompletableFuture<DescribeShareGroupResponse> describe(
             DescribeShareGroupRequest request, CallContext caller) {
-        String group = request.getGroup();
+        return describe(request.getGroup(), true, caller);
+    }
+
+    /** For Kafka's DescribeShareGroupOffsets, in which a partition without state has no offset. */
+    public CompletableFuture<DescribeShareGroupResponse> describeStored(
+            DescribeShareGroupRequest request, CallContext caller) {
+        return describe(request.getGroup(), false, caller);
+    }
+
+    private CompletableFuture<DescribeShareGroupResponse> describe(
+            String group, boolean withUnread, CallContext caller) {
         check(group, DESCRIBE, caller);
         return stored(group).thenCompose(stored -> {
             int coordinator = router.coordinators()
@@ -131,14 +136,19 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
                                 .toList()));
             }
             deadLetterWarning(group, topics(stored), caller).ifPresent(response::addWarnings);
-            return lags.of(stored.getPartitionsList().stream()
-                            .map(ShareAdminApi::next)
-                            .toList())
-                    .thenApply(unscanned -> response.addAllPartitions(stored.getPartitionsList().stream()
-                                    .flatMap(partition ->
-                                            describe(group, partition, unscanned.get(next(partition))).stream())
+            if (image().shareGroupConfig(group).deadLetterTopic().isEmpty()
+                    && stored.getPartitionsList().stream()
+                            .anyMatch(each -> each.getScanned().getDeadLettering() > 0)) {
+                response.addWarnings(
+                        "failed records wait for a dead-letter topic; set errors.deadletterqueue.topic.name");
+            }
+            var backlog = new ShareBacklog(image(), group, stored);
+            if (withUnread) {
+                backlog.addUnread(ShareBacklog.retainedTopics(image()).getOrDefault(group, Set.of()));
+            }
+            return lags.measure(backlog.queries())
+                    .thenApply(logs -> response.addAllPartitions(backlog.describe(logs).stream()
                                     .filter(partition -> authorizer.mayDescribeTopic(caller, partition.getTopic()))
-                                    .sorted(Comparator.comparing(SharePartitionDescription::getTopic))
                                     .toList())
                             .build());
         });
@@ -168,29 +178,6 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
                     .ifPresent(topic -> names.add(topic.name()));
         }
         return names;
-    }
-
-    private static PartitionOffset next(StoredShareSummary partition) {
-        return new PartitionOffset(
-                ShareGroups.partitionId(partition.getNext()),
-                partition.getNext().getOffset());
-    }
-
-    /** Empty if the topic was deleted. */
-    private Optional<SharePartitionDescription> describe(
-            String group, StoredShareSummary stored, @Nullable PartitionLag unscanned) {
-        SharePartitionDescription.Builder partition = stored.getScanned().toBuilder();
-        if (unscanned == null) {
-            partition.clearDepth().clearOldestAgeMs();
-        } else {
-            long delayMs = Math.max(0, image().shareGroupConfig(group).delayMs());
-            partition
-                    .setDepth(partition.getDepth() + unscanned.getRecords())
-                    .setOldestAgeMs(Math.max(partition.getOldestAgeMs(), unscanned.getAgeMs() - delayMs));
-        }
-        return image().topics()
-                .withId(next(stored).partition().topic())
-                .map(topic -> partition.setTopic(topic.name()).build());
     }
 
     /** For Kafka's DeleteGroups: whether this is a share group that the caller may delete. Needs the coordinator. */

@@ -84,7 +84,14 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
                     null,
                     FlotillaError.notApplied(ErrorCode.GROUP_ID_NOT_FOUND, "there is no share group '" + group + "'"));
         }
-        StoredShareGroup.Builder stored = StoredShareGroup.newBuilder().addAllRedriven(groups.redrivePositions(group));
+        return new ShareDecision<>(List.of(), stored(groups, summary, now), null);
+    }
+
+    static StoredShareGroup stored(ShareGroups groups, ShareGroupSummary summary, EventTime now) {
+        String group = summary.group();
+        StoredShareGroup.Builder stored = StoredShareGroup.newBuilder()
+                .setFromEarliest(groups.startsAtEarliest(group))
+                .addAllRedriven(groups.redrivePositions(group));
         for (ShareMember member :
                 Objects.requireNonNull(groups.describeMembers(group).value()).members()) {
             stored.addMembersBuilder()
@@ -96,6 +103,7 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
         for (SharePartitionSummary partition : summary.partitions()) {
             stored.addPartitionsBuilder()
                     .setNext(ShareGroups.position(partition.id(), partition.nextOffset()))
+                    .setTopicPartitions(groups.topicPartitions(group, partition.id()))
                     .setScanned(SharePartitionDescription.newBuilder()
                             .setPartition(partition.id().partition())
                             .setStartOffset(partition.startOffset())
@@ -111,7 +119,7 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
                             .setPurged(partition.progress().getPurged())
                             .setLost(partition.progress().getLost()));
         }
-        return new ShareDecision<>(List.of(), stored.build(), null);
+        return stored.build();
     }
 
     private CompletableFuture<Boolean> reset(ResetShareState request) {

@@ -4,19 +4,17 @@ import io.flotilla.broker.api.group.PartitionLagClient;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.broker.security.DeadLetterPolicy;
-import io.flotilla.broker.share.ShareGroupSummary;
-import io.flotilla.broker.share.ShareGroups;
-import io.flotilla.broker.share.SharePartitionSummary;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.time.Clock;
-import io.flotilla.proto.internal.v1.LagResult;
+import io.flotilla.proto.internal.v1.StoredShareGroup;
+import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Measures, on demand, the backlog of the share groups that this broker coordinates. It loads no share partition, and
@@ -26,64 +24,49 @@ public record ShareLagCollector(
         GroupCoordinatorService coordinator,
         PartitionLagClient leaders,
         Supplier<MetadataImage> image,
-        Clock clock,
         Authorizer authorizer) {
+    /** No quota bounds partitions without state. Past this many, further groups report only those that have state. */
+    private static final int UNREAD_MAX = 10_000;
+
+    private record Group(String name, StoredShareGroup stored) {}
+
     /** Never fails. Omits the groups of offsets partitions that are loading. */
     public CompletableFuture<List<ShareLag>> measure() {
-        var stored = new CompletableFuture<List<ShareGroupSummary>>();
-        coordinator.queryShares(ShareGroups::describeAll, (groups, errors) -> stored.complete(groups));
-        return stored.thenCompose(groups -> leaders.measure(groups.stream()
-                        .flatMap(group -> group.partitions().stream())
-                        .flatMap(partition -> Stream.of(start(partition), next(partition)))
-                        .toList())
-                .thenApply(logs -> lags(groups, logs)));
+        var stored = new CompletableFuture<List<Group>>();
+        coordinator.<Group>queryShares(
+                (groups, now) -> groups.describeAll(now).stream()
+                        .map(summary -> new Group(summary.group(), ShareAdminHandler.stored(groups, summary, now)))
+                        .toList(),
+                (groups, errors) -> stored.complete(groups));
+        return stored.thenCompose(groups -> measure(groups, image.get()));
     }
 
-    private List<ShareLag> lags(
-            List<ShareGroupSummary> groups, Map<PartitionLagClient.PartitionOffset, LagResult> logs) {
-        MetadataImage metadata = image.get();
-        List<ShareLag> lags = new ArrayList<>();
-        for (ShareGroupSummary group : groups) {
-            var policy = new DeadLetterPolicy(authorizer, metadata, group.group());
-            long delayMs = Math.max(0, metadata.shareGroupConfig(group.group()).delayMs());
-            for (SharePartitionSummary stored : group.partitions()) {
-                LagResult atStart = logs.get(start(stored));
-                LagResult atNext = logs.get(next(stored));
-                Optional<ShareLag.Backlog> backlog = atStart == null || atNext == null
-                        ? Optional.empty()
-                        : Optional.of(backlog(stored, atStart.getLogStartOffset(), atNext, delayMs));
-                metadata.topics()
-                        .withId(stored.id().topic())
-                        .ifPresent(topic -> lags.add(new ShareLag(
-                                group.group(),
-                                topic.name(),
-                                stored,
-                                backlog,
-                                policy.problem(List.of(topic.name())).isPresent())));
+    private CompletableFuture<List<ShareLag>> measure(List<Group> groups, MetadataImage metadata) {
+        Map<String, Set<TopicId>> retained = groups.isEmpty() ? Map.of() : ShareBacklog.retainedTopics(metadata);
+        Map<String, ShareBacklog> backlogs = new TreeMap<>();
+        int unread = 0;
+        for (Group group : groups) {
+            var backlog = new ShareBacklog(metadata, group.name(), group.stored());
+            if (unread < UNREAD_MAX) {
+                unread += backlog.addUnread(retained.getOrDefault(group.name(), Set.of()));
             }
+            backlogs.put(group.name(), backlog);
         }
-        return lags;
-    }
-
-    /** The due time of an unscanned record is unknown, and is estimated as its append time plus the group's delay. */
-    private ShareLag.Backlog backlog(SharePartitionSummary stored, long logStart, LagResult unscanned, long delayMs) {
-        long nowMs = clock.wallMs();
-        // The summary cannot tell how many unfinished records are deleted unless all are. Locked ones are not lost.
-        int deleted = logStart >= stored.nextOffset() ? stored.unfinished() - stored.locked() : 0;
-        int unfinished = stored.unfinished() - deleted;
-        long firstUnscanned = Math.max(logStart, stored.nextOffset());
-        long scannedAgeMs = unfinished == 0 ? 0 : nowMs - stored.oldestSinceMs().orElse(nowMs);
-        return new ShareLag.Backlog(
-                unfinished + Math.max(0, unscanned.getLogEndOffset() - firstUnscanned),
-                Math.max(0, Math.max(scannedAgeMs, unscanned.getAgeMs() - delayMs)),
-                stored.progress().getLost() + deleted + firstUnscanned - stored.nextOffset());
-    }
-
-    private static PartitionLagClient.PartitionOffset start(SharePartitionSummary stored) {
-        return new PartitionLagClient.PartitionOffset(stored.id(), stored.startOffset());
-    }
-
-    private static PartitionLagClient.PartitionOffset next(SharePartitionSummary stored) {
-        return new PartitionLagClient.PartitionOffset(stored.id(), stored.nextOffset());
+        var queries = backlogs.values().stream()
+                .flatMap(backlog -> backlog.queries().stream())
+                .toList();
+        return leaders.measure(queries).thenApply(logs -> {
+            List<ShareLag> lags = new ArrayList<>();
+            backlogs.forEach((group, backlog) -> {
+                var policy = new DeadLetterPolicy(authorizer, metadata, group);
+                for (SharePartitionDescription partition : backlog.describe(logs)) {
+                    lags.add(new ShareLag(
+                            group,
+                            partition,
+                            policy.problem(List.of(partition.getTopic())).isPresent()));
+                }
+            });
+            return lags;
+        });
     }
 }

@@ -1,19 +1,17 @@
 package io.flotilla.system.grpc;
 
-import io.flotilla.system.support.Scrape;
-import io.flotilla.client.Consumer;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import io.flotilla.proto.v1.ReceivedRecord;
 import static io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT;
 import static io.flotilla.system.support.StubQueue.OPT_IN;
 import static io.flotilla.system.support.StubQueue.TIMEOUT;
 import static io.flotilla.system.support.StubQueue.headers;
 import static io.flotilla.system.support.StubQueue.record;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
+import io.flotilla.client.Consumer;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
@@ -21,7 +19,9 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.StubQueue;
 import io.flotilla.testkit.internal.Await;
 import java.util.Base64;
@@ -194,7 +194,10 @@ class DeadLetterTest {
             queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
 
             assertThat(queue.state().deadLettering()).isEqualTo(2);
-            assertThat(CLUSTER.admin().shareGroups().describeShareGroup("held").warnings()).singleElement().asString().contains(TOPIC_NAME);
+            assertThat(CLUSTER.admin().shareGroups().describeShareGroup("held").warnings())
+                    .singleElement()
+                    .asString()
+                    .contains(TOPIC_NAME);
 
             queue.createDeadLetterTopic(Map.of(OPT_IN, "true"));
             queue.configure(TOPIC_NAME, "held-dead");
@@ -211,7 +214,8 @@ class DeadLetterTest {
             List<ReceivedRecord> held = letters.receive("jobs.dlq", 20_000);
             letters.configure("share.record.ttl.ms", "0");
             for (int i = 0; i < 2; i++) {
-                assertThat(letters.acknowledge(held, ACKNOWLEDGE_TYPE_REJECT, "")).isEmpty();
+                assertThat(letters.acknowledge(held, ACKNOWLEDGE_TYPE_REJECT, ""))
+                        .isEmpty();
             }
 
             assertThat(letters.state().dropped()).isZero();
@@ -230,7 +234,10 @@ class DeadLetterTest {
 
             assertThat(queue.state().dropped()).isEqualTo(10);
             assertThat(CLUSTER.log().stream().filter(line -> line.contains("Dropped 1 failed records of implicit-0")))
-                    .hasSizeBetween(1, 5).first().asString().contains("offset 0 (rejected)", TOPIC_NAME);
+                    .hasSizeBetween(1, 5)
+                    .first()
+                    .asString()
+                    .contains("offset 0 (rejected)", TOPIC_NAME);
         }
     }
 
@@ -242,8 +249,10 @@ class DeadLetterTest {
 
             Scrape scrape = Scrape.of(CLUSTER.layout().http(1));
             String labels = "{group=\"misspelt\",partition=\"0\",topic=\"misspelt\"}";
-            assertThat(scrape.value("flotilla_share_group_dead_letters_blocked" + labels)).isOne();
-            assertThat(scrape.value("flotilla_share_group_dead_lettering" + labels)).isOne();
+            assertThat(scrape.value("flotilla_share_group_dead_letters_blocked" + labels))
+                    .isOne();
+            assertThat(scrape.value("flotilla_share_group_dead_lettering" + labels))
+                    .isOne();
         }
     }
 

@@ -1,6 +1,5 @@
 package io.flotilla.system.tools;
 
-import io.flotilla.client.NewPartitions;
 import static io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT;
 import static io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT;
 import static io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE;
@@ -14,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.cli.Main;
+import io.flotilla.client.NewPartitions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
@@ -258,10 +258,17 @@ class ShareGroupToolsTest {
         try (var queue = new StubQueue(CLUSTER, "wide")) {
             CLUSTER.admin().createPartitions(List.of(new NewPartitions("wide", 6)));
             queue.configure("share.delivery.count.limit", "4"); // every broker then knows the new partitions
-            queue.publishTo("wide", IntStream.range(0, 5_700).mapToObj(i -> record("job").setPartition(i % 6)).toArray(PublishRecord.Builder[]::new));
+            queue.publishTo(
+                    "wide",
+                    IntStream.range(0, 5_700)
+                            .mapToObj(i -> record("job").setPartition(i % 6))
+                            .toArray(PublishRecord.Builder[]::new));
             assertThat(queue.receive("wide", 20_000)).isNotEmpty();
 
-            assertThat(succeed("--describe --group wide").lines().filter(line -> line.matches("wide +wide +\\d +0 +950 .*"))).hasSize(6);
+            assertThat(succeed("--describe --group wide")
+                            .lines()
+                            .filter(line -> line.matches("wide +wide +\\d +0 +950 .*")))
+                    .hasSize(6);
         }
     }
 
