@@ -3,6 +3,7 @@ package io.flotilla.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.client.QueueAdmin;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.Acknowledgement;
@@ -10,13 +11,15 @@ import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.system.support.StubClient;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Receive and Acknowledge on a released node's data, before and after the feature level is raised. */
+/** Share groups and queues on a released node's data, before and after the feature level is raised. */
 @Tag("process")
 class QueueUpgradeTest {
     @Test
@@ -53,6 +56,32 @@ class QueueUpgradeTest {
                             .getResults(0)
                             .hasError())
                     .isFalse();
+        }
+    }
+
+    @Test
+    void administrationIsRefusedBelowLevel15AndLeavesNothing(@TempDir Path home) throws Exception {
+        ReleasedData.tar("-xzf", "src/test/resources/released/fc2caed/" + ReleasedData.ARCHIVE, "-C", home.toString());
+        try (var data = new ReleasedData(home, Map.of())) {
+            data.awaitReady();
+            data.admin().upgradeFeatures(FeatureRange.QUEUES - 1);
+            QueueAdmin queues = data.admin().queues();
+            List<Consumer<String>> calls = List.of(
+                    queues::createQueue,
+                    queues::describeQueue,
+                    name -> queues.alterQueue(name, 2, List.of()),
+                    queues::purgeQueue,
+                    queues::redriveQueue,
+                    queues::deleteQueue);
+            calls.forEach(call -> assertThatThrownBy(() -> call.accept("jobs"))
+                    .hasMessageContaining("queues need feature level 15, the cluster is at 14"));
+            assertThat(queues.listQueues()).isEmpty();
+            assertThat(data.admin().describeTopics()).doesNotContainKeys("jobs", "jobs.dlq");
+
+            data.admin().upgradeFeatures(FeatureRange.QUEUES);
+
+            assertThat(queues.createQueue("jobs")).isTrue();
+            assertThat(queues.describeQueue("jobs").depth()).hasValue(0);
         }
     }
 }

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import io.flotilla.cli.Main;
+import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
@@ -23,6 +24,8 @@ import io.flotilla.proto.v1.CreateQueueRequest;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.PurgeQueueRequest;
+import io.flotilla.proto.v1.PurgeQueueResponse;
 import io.flotilla.proto.v1.QueuesServiceGrpc;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
@@ -34,22 +37,33 @@ import io.flotilla.testkit.internal.Await;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetSocketAddress;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** flotilla queues, and the calls behind it. The tool's broker is not the one that the workers use. */
+@Tag("slow")
 class QueueToolsTest {
     @RegisterExtension
     static final InProcessCluster CLUSTER = InProcessCluster.ofNodes(3, Map.of("offsets.topic.num.partitions", "1"));
@@ -58,10 +72,12 @@ class QueueToolsTest {
                     CLUSTER.address(1), InsecureChannelCredentials.create())
             .build();
     private final StreamServiceGrpc.StreamServiceBlockingStub stream = StreamServiceGrpc.newBlockingStub(channel);
-    private final QueueAdmin queues = CLUSTER.admin().queues();
+    private final Admin admin = new Admin(CLUSTER.config(Map.of()));
+    private final QueueAdmin queues = admin.queues();
 
     @AfterEach
-    void closeChannel() {
+    void closeClients() {
+        admin.close();
         channel.shutdownNow();
     }
 
@@ -118,8 +134,8 @@ class QueueToolsTest {
         CLUSTER.createTopic(new NewTopic("plain", 1, 1));
         CLUSTER.createTopic(new NewTopic("half.dlq", 1, 1));
         var offsets = Map.of(new TopicPartition("plain", 0), 0L);
-        CLUSTER.admin().shareGroups().alterShareGroupOffsets("sharers", offsets);
-        CLUSTER.admin().groups().alterConsumerGroupOffsets("readers", offsets);
+        admin.shareGroups().alterShareGroupOffsets("sharers", offsets);
+        admin.groups().alterConsumerGroupOffsets("readers", offsets);
 
         assertThat(run(1, "--create --queue plain")).contains("is not a queue");
         assertThat(run(1, "--create --queue half")).contains("does not belong to a queue");
@@ -129,7 +145,7 @@ class QueueToolsTest {
         assertThat(List.of("half", "sharers", "readers")).noneMatch(queues::deleteQueue);
 
         queues.createQueue("busy");
-        CLUSTER.admin().shareGroups().alterShareGroupOffsets("busy", offsets);
+        admin.shareGroups().alterShareGroupOffsets("busy", offsets);
         assertThat(run(1, "--delete --queue busy")).contains("also reads other topics");
         assertThat(queues.listQueues()).contains("busy");
     }
@@ -137,16 +153,15 @@ class QueueToolsTest {
     @Test
     void repeatingCompletesAnInterruptedCreateOrDelete() {
         queues.createQueue("torn", 1, 1, Map.of("share.ordering", "key"));
-        CLUSTER.admin().deleteTopics(List.of("torn"));
+        admin.deleteTopics(List.of("torn"));
         assertThat(queues.createQueue("torn")).isTrue();
         assertThat(queues.describeQueue("torn").configs()).doesNotContainKey("share.ordering");
 
-        CLUSTER.admin().deleteTopics(List.of("torn"));
+        admin.deleteTopics(List.of("torn"));
         assertThat(queues.deleteQueue("torn")).isTrue();
         assertThat(run(0, "--delete --queue torn --if-exists")).contains("absent");
-        assertThat(CLUSTER.admin().shareGroups().listShareGroups().memberCounts())
-                .doesNotContainKeys("torn", "torn.dlq");
-        assertThat(CLUSTER.admin().describeConfigs(ConfigResource.group("torn")))
+        assertThat(admin.shareGroups().listShareGroups().memberCounts()).doesNotContainKeys("torn", "torn.dlq");
+        assertThat(admin.describeConfigs(ConfigResource.group("torn")))
                 .noneMatch(entry -> entry.value().equals("torn.dlq"));
     }
 
@@ -177,6 +192,76 @@ class QueueToolsTest {
         assertThat(run(0, "--purge --queue purged --dead-letters")).containsPattern("purged +2");
         assertThat(queues.redriveQueue("purged")).isZero();
         assertThat(StubQueue.describe(receive("purged"))).containsExactly("kept#1");
+    }
+
+    @Test
+    void purgeWhoseResponseIsLostSparesLaterJobs() throws IOException {
+        queues.createQueue("retried", 1, 1, Map.of());
+        publish("retried", Stream.of(record("old")));
+        purgeAndLoseTheResponse("retried", () -> publish("retried", Stream.of(record("new"))));
+        assertThat(queues.describeQueue("retried").depth()).hasValue(1);
+        assertThat(StubQueue.describe(receive("retried"))).containsExactly("new#1");
+
+        assertThatThrownBy(() -> purgeAndLoseTheResponse("retried", () -> {
+                    queues.deleteQueue("retried");
+                    queues.createQueue("retried", 1, 1, Map.of());
+                    publish("retried", Stream.of(record("successor")));
+                }))
+                .hasMessageContaining("created again");
+        assertThat(queues.describeQueue("retried").depth()).hasValue(1);
+    }
+
+    private void purgeAndLoseTheResponse(String queue, Runnable beforeRetry) throws IOException {
+        var lost = new AtomicBoolean();
+        var service = new QueuesServiceGrpc.QueuesServiceImplBase() {
+            @Override
+            public void purgeQueue(PurgeQueueRequest request, StreamObserver<PurgeQueueResponse> client) {
+                try {
+                    var response = QueuesServiceGrpc.newBlockingStub(channel).purgeQueue(request);
+                    if (response.getPurged() > 0 && !lost.getAndSet(true)) {
+                        beforeRetry.run();
+                        throw Status.UNAVAILABLE.asRuntimeException();
+                    }
+                    client.onNext(response);
+                    client.onCompleted();
+                } catch (StatusRuntimeException e) {
+                    client.onError(e);
+                }
+            }
+        };
+        Server proxy = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+                .addService(service)
+                .build()
+                .start();
+        try (Admin proxied = new Admin(Map.of("bootstrap.servers", "127.0.0.1:" + proxy.getPort()))) {
+            proxied.queues().purgeQueue(queue);
+        } finally {
+            proxy.shutdownNow();
+        }
+    }
+
+    @Test
+    void jobThatFitsItsQueueOnlyCompressedIsRedriven() {
+        queues.createQueue("packed", 1, 1, Map.of());
+        publish("packed.dlq", Stream.of(record("x".repeat(3 << 20))));
+        assertThat(queues.redriveQueue("packed")).isOne();
+        assertThat(receive("packed").get(0).getRecord().getValue())
+                .isEqualTo(ByteString.copyFromUtf8("x".repeat(3 << 20)));
+    }
+
+    @Test
+    void letterThatIsTooLargeStaysAndHoldsUpNoOther() {
+        queues.createQueue("mixed", 1, 1, Map.of("max.message.bytes", "1000"));
+        byte[] noise = new byte[2_000];
+        new Random(1).nextBytes(noise);
+        publish("mixed.dlq", Stream.of(record("a"), record("").setValue(ByteString.copyFrom(noise)), record("b")));
+
+        assertThat(run(1, "--redrive --queue mixed")).contains("after 2 dead letters", "offset 1", "max.message.bytes");
+        assertThat(StubQueue.describe(receive("mixed"))).containsExactly("a#1", "b#1");
+        assertThat(queues.describeQueue("mixed").deadLetters()).hasValue(1);
+
+        run(0, "--alter --queue mixed --delete-config max.message.bytes");
+        Awaitility.await().atMost(TIMEOUT).ignoreExceptions().until(() -> queues.redriveQueue("mixed") == 1);
     }
 
     @Test
@@ -217,7 +302,7 @@ class QueueToolsTest {
         for (int attempt = 0; attempt < 6; attempt++) {
             acknowledge("refused.dlq", receive("refused.dlq"), ACKNOWLEDGE_TYPE_RELEASE);
         }
-        queues.alterQueue("refused", 0, List.of(ConfigChange.set("max.message.bytes", "100")));
+        queues.alterQueue("refused", 0, List.of(ConfigChange.set("max.message.bytes", "50")));
         assertThatThrownBy(() -> queues.redriveQueue("refused")).hasMessageContaining("max.message.bytes");
         assertThat(queues.describeQueue("refused").deadLetters()).hasValue(1);
     }
