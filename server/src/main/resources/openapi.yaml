@@ -1288,15 +1288,21 @@ components:
       type: object
       properties:
         dead_letters: {type: boolean, description: Instead of the jobs.}
+        dry_run: {type: boolean, description: Only returns the end_offsets and topic_id that make a purge safe to retry.}
+        end_offsets: {type: array, items: {type: integer, format: int64}}
+        topic_id: {type: string}
     PurgedQueue:
       type: object
       required: [purged]
       properties:
         purged: {type: integer, format: int64}
+        end_offsets: {type: array, items: {type: integer, format: int64}}
+        topic_id: {type: string}
     QueueRedrive:
       type: object
       properties:
         end_offsets: {type: array, items: {type: integer, format: int64}}
+        topic_id: {type: string}
     RedrivenQueue:
       type: object
       required: [redriven, done, end_offsets]
@@ -1304,6 +1310,7 @@ components:
         redriven: {type: integer, format: int64}
         done: {type: boolean}
         end_offsets: {type: array, items: {type: integer, format: int64}}
+        topic_id: {type: string}
     TransactionList:
       type: object
       properties:

@@ -110,6 +110,10 @@ public final class QueueAdmin {
 
     private long purge(String name, boolean deadLetters) {
         var request = PurgeQueueRequest.newBuilder().setName(name).setDeadLetters(deadLetters);
+        // Fixes the end first, so that a retry spares the jobs that were published in between.
+        var end = calls.call(
+                QueuesServiceGrpc.getPurgeQueueMethod(), request.setDryRun(true).build());
+        request.setDryRun(false).addAllEndOffsets(end.getEndOffsetsList()).setTopicId(end.getTopicId());
         return calls.call(QueuesServiceGrpc.getPurgeQueueMethod(), request.build())
                 .getPurged();
     }
@@ -123,8 +127,10 @@ public final class QueueAdmin {
         long redriven = 0;
         try {
             while (!response.getDone()) {
-                var request =
-                        RedriveQueueRequest.newBuilder().setName(name).addAllEndOffsets(response.getEndOffsetsList());
+                var request = RedriveQueueRequest.newBuilder()
+                        .setName(name)
+                        .addAllEndOffsets(response.getEndOffsetsList())
+                        .setTopicId(response.getTopicId());
                 response = calls.call(QueuesServiceGrpc.getRedriveQueueMethod(), request.build());
                 redriven += response.getRedriven();
             }

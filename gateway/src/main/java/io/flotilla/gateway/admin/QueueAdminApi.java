@@ -17,7 +17,6 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
-import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AlterQueueRequest;
 import io.flotilla.proto.v1.AlterQueueResponse;
 import io.flotilla.proto.v1.ConfigAlteration;
@@ -50,8 +49,6 @@ import java.util.concurrent.TimeUnit;
  */
 public final class QueueAdminApi {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(25);
-    /** A batch, and its encoded copy. */
-    private static final int REDRIVE_BYTES = 2 * QueueRedrive.BATCH_BYTES;
 
     private final GatewayContext context;
     private final AdminApi admin;
@@ -120,7 +117,8 @@ public final class QueueAdminApi {
         depth(topic, jobs).ifPresentOrElse(queue::setDepth, queue::clearOldestAgeMs);
         call.deadLetterTopic().ifPresent(found -> depth(found, letters).ifPresent(queue::setDeadLetters));
         if (call.image().shareGroupConfig(topic.name()).deadLetterTopic().isEmpty()) {
-            queue.addWarnings("failed jobs are dropped; repeat flotilla queues --create to add a dead-letter topic");
+            queue.addWarnings(
+                    "failed jobs stay in the queue; repeat flotilla queues --create to add a dead-letter topic");
         }
         return queue.build();
     }
@@ -230,33 +228,34 @@ public final class QueueAdminApi {
         QueueCall call = call(request.getName(), caller);
         String target = request.getDeadLetters() ? call.deadLetters() : call.name();
         call.require(AclOperation.READ, Resource.topic(target), Resource.group(target));
-        return audited(
-                request,
-                caller,
-                call.topic()
-                        .thenCompose(
-                                topic -> purge(call, request.getDeadLetters() ? call.requireDeadLetterTopic() : topic))
-                        .thenApply(responses -> PurgeQueueResponse.newBuilder()
-                                .setPurged(responses.stream()
-                                        .mapToLong(
-                                                response -> response.getPurged().getCount())
-                                        .sum())
-                                .build()));
+        CompletableFuture<PurgeQueueResponse> purged = call.topic()
+                .thenApply(jobs -> request.getDeadLetters() ? call.requireDeadLetterTopic() : jobs)
+                .thenCompose(topic -> call.endOffsets(topic, request.getEndOffsetsList(), request.getTopicId())
+                        .thenCompose(ends -> purge(call, topic, request.getDryRun() ? List.of() : ends)
+                                .thenApply(count -> PurgeQueueResponse.newBuilder()
+                                        .setPurged(count)
+                                        .addAllEndOffsets(ends)
+                                        .setTopicId(topic.id().toString())
+                                        .build())));
+        return request.getDryRun() ? purged : audited(request, caller, purged);
     }
 
-    /** Reads the end offsets first, so that a retry at a leader spares newer jobs. */
-    private CompletableFuture<List<ShareResponse>> purge(QueueCall call, TopicImage topic) {
-        return call.endOffsets(topic)
-                .thenCompose(ends -> QueueCall.partlyApplied(QueueCall.forEach(QueueCall.partitions(topic), id -> {
-                    var request = ShareRequest.newBuilder()
-                            .setGroup(topic.name())
-                            .setPurge(PurgeRecords.newBuilder()
-                                    .setPartition(ShareGroups.message(id))
-                                    .setEndOffset(ends.get(id.partition())));
-                    return call.retry(
-                            "the leader of partition " + id.partition(),
-                            () -> shares.router().toLeader(id, request));
-                })));
+    /** Purges the partitions that have an end offset, with which a retry at a leader spares newer jobs. */
+    private CompletableFuture<Long> purge(QueueCall call, TopicImage topic, List<Long> ends) {
+        var purged = QueueCall.forEach(QueueCall.partitions(topic).subList(0, ends.size()), id -> {
+            var request = ShareRequest.newBuilder()
+                    .setGroup(topic.name())
+                    .setPurge(PurgeRecords.newBuilder()
+                            .setPartition(ShareGroups.message(id))
+                            .setEndOffset(ends.get(id.partition())));
+            return call.retry(
+                    "the leader of partition " + id.partition(),
+                    () -> shares.router().toLeader(id, request));
+        });
+        return QueueCall.partlyApplied(purged)
+                .thenApply(responses -> responses.stream()
+                        .mapToLong(response -> response.getPurged().getCount())
+                        .sum());
     }
 
     public CompletableFuture<RedriveQueueResponse> redrive(RedriveQueueRequest request, CallContext caller) {
@@ -266,13 +265,8 @@ public final class QueueAdminApi {
         return audited(
                 request,
                 caller,
-                context.charged(
-                        redrives,
-                        REDRIVE_BYTES,
-                        "redrives may use 1/16",
-                        () -> call.topic()
-                                .thenCompose(topic -> new QueueRedrive(call, queues, publish, topic)
-                                        .start(request.getEndOffsetsList()))));
+                call.topic()
+                        .thenCompose(topic -> new QueueRedrive(call, queues, publish, redrives, topic).start(request)));
     }
 
     private QueueCall call(String name, CallContext caller) {

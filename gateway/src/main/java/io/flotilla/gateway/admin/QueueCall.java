@@ -3,10 +3,12 @@ package io.flotilla.gateway.admin;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import com.google.common.collect.Streams;
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.admin.AdminApi;
 import io.flotilla.broker.api.group.PartitionLagClient;
 import io.flotilla.broker.api.share.ShareAdminApi;
+import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.gateway.cluster.GatewayContext;
@@ -112,9 +114,13 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                         "queue '" + name + "' has no dead-letter topic; repeat flotilla queues --create to add it"));
     }
 
+    ControlLoop loop() {
+        return context.loop(name.hashCode());
+    }
+
+    /** Calls the supplier, and completes, on the {@link #loop}. */
     <T> CompletableFuture<T> retry(String awaited, Supplier<CompletableFuture<T>> request) {
-        return new Retrier(context, context.loop(name.hashCode()), caller.deadlineNanos(), () -> false)
-                .call(awaited, request);
+        return new Retrier(context, loop(), caller.deadlineNanos(), () -> false).call(awaited, request);
     }
 
     CompletableFuture<ShareResponse> toCoordinator(String group, ShareRequest.Builder request) {
@@ -155,8 +161,29 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
         });
     }
 
-    /** By partition. */
-    CompletableFuture<List<Long>> endOffsets(TopicImage topic) {
+    /**
+     * Where a purge or redrive ends, by partition: at the offsets of an earlier response, or else at the current end.
+     *
+     * @param givenId the topic id of that response; may be empty
+     */
+    CompletableFuture<List<Long>> endOffsets(TopicImage topic, List<Long> given, String givenId) {
+        if (!givenId.isEmpty() && !givenId.equals(topic.id().toString())) {
+            throw error(
+                    ErrorCode.RESOURCE_NOT_FOUND,
+                    "topic_id is not that of '" + topic.name()
+                            + "', so the queue may have been created again; start over");
+        } else if (given.size() > topic.partitions().size() || given.stream().anyMatch(offset -> offset < 0)) {
+            throw error(
+                    ErrorCode.INVALID_REQUEST,
+                    "end_offsets do not match topic '" + topic.name() + "'; pass those of the last response, or none");
+        }
+        return endOffsets(topic)
+                .thenApply(ends -> given.isEmpty()
+                        ? ends
+                        : Streams.zip(given.stream(), ends.stream(), Long::min).toList());
+    }
+
+    private CompletableFuture<List<Long>> endOffsets(TopicImage topic) {
         List<PartitionLagClient.PartitionOffset> queries = partitions(topic).stream()
                 .map(id -> new PartitionLagClient.PartitionOffset(id, Long.MAX_VALUE))
                 .toList();

@@ -1,115 +1,156 @@
 package io.flotilla.gateway.admin;
 
-import com.google.common.collect.Streams;
 import com.google.common.primitives.Ints;
+import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.AcquireRecords;
+import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResponse;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
-import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.ReceivedRecord;
+import io.flotilla.proto.v1.RedriveQueueRequest;
 import io.flotilla.proto.v1.RedriveQueueResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One RedriveQueue request. It locks dead letters as their share group, publishes them to the queue, and accepts those
- * that the queue has acknowledged. Its steps run one after another.
+ * that the queue has acknowledged. A letter that the queue refuses stays locked until the request ends, so that those
+ * behind it move. Confined to the call's loop.
  */
 final class QueueRedrive {
-    static final int BATCH_BYTES = 1 << 20;
-
+    private static final int BATCH_BYTES = 1 << 20;
     private static final int BATCH_RECORDS = 1_000;
     private static final int RECORD_BYTES_MAX = 16 << 20;
+    /** Of a batch: parsed, encoded, and the input and output of a compression. */
+    private static final int COPIES = 4;
+
     private static final int WAIT_MS = 500;
-    private static final int PUBLISH_TIMEOUT_MS = 10_000;
-    /** Outlasts the request, so that no other redrive takes a letter while this one publishes it. */
+    /** Outlasts a publish, so that no other redrive takes a letter meanwhile. */
     private static final int LOCK_MS = 30_000;
 
+    private static final long PUBLISH_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long DURATION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final QueueCall call;
     private final QueueApi queues;
     private final PublishApi publish;
+    private final MemoryPool memory;
     private final TopicImage jobs;
     private final TopicImage letters;
-    /** No batch starts after this. */
+    /** The caller without its deadline: a letter that is published but not accepted would be published again. */
+    private final CallContext mover;
+    /** No batch starts after this, once a letter has moved. */
     private final long stopNanos;
 
     private final RedriveQueueResponse.Builder response = RedriveQueueResponse.newBuilder();
+    /** The receipts of the letters that stay; at most as many as the group may lock. */
+    private final List<String> kept = new ArrayList<>();
 
-    QueueRedrive(QueueCall call, QueueApi queues, PublishApi publish, TopicImage jobs) {
+    private @Nullable FlotillaException firstRefusal;
+    private MemoryPool.Lease lease;
+    /** Limits a batch. Doubles when the leader reports a larger letter. */
+    private int bytesMax = BATCH_BYTES;
+
+    private boolean finished;
+
+    QueueRedrive(QueueCall call, QueueApi queues, PublishApi publish, MemoryPool memory, TopicImage jobs) {
         this.call = call;
         this.queues = queues;
         this.publish = publish;
+        this.memory = memory;
+        this.lease = memory.emptyLease();
         this.jobs = jobs;
         this.letters = call.requireDeadLetterTopic();
-        long nowNanos = call.context().clock().nanos();
-        this.stopNanos = nowNanos + Math.min(DURATION_NANOS, (call.caller().deadlineNanos() - nowNanos) / 2);
+        CallContext caller = call.caller();
+        this.mover =
+                CallContext.ofClient(caller.principal(), caller.clientId(), caller.host(), caller.clientListener());
+        this.stopNanos = nowNanos() + Math.min(DURATION_NANOS, (caller.deadlineNanos() - nowNanos()) / 2);
     }
 
-    CompletableFuture<RedriveQueueResponse> start(List<Long> given) {
-        if (given.size() > letters.partitions().size() || given.stream().anyMatch(offset -> offset < 0)) {
-            throw QueueCall.error(
-                    ErrorCode.INVALID_REQUEST,
-                    "end_offsets do not match topic '" + letters.name()
-                            + "'; pass those of the last response, or none");
-        }
-        return call.endOffsets(letters)
-                .thenCompose(ends -> {
-                    response.addAllEndOffsets(
-                            given.isEmpty()
-                                    ? ends
-                                    : Streams.zip(given.stream(), ends.stream(), Long::min)
-                                            .toList());
-                    return moveBatches();
-                })
-                .handle((moved, failure) -> {
-                    // After progress the caller needs the count and the end offsets. Its next request gets a lasting
-                    // error.
-                    if (failure != null && response.getRedriven() == 0) {
-                        throw QueueCall.cause(failure).exception();
-                    }
-                    return response.build();
-                });
+    CompletableFuture<RedriveQueueResponse> start(RedriveQueueRequest request) {
+        return call.endOffsets(letters, request.getEndOffsetsList(), request.getTopicId())
+                .thenComposeAsync(
+                        ends -> {
+                            response.addAllEndOffsets(ends)
+                                    .setTopicId(letters.id().toString());
+                            return moveBatches();
+                        },
+                        call.loop())
+                .handle((moved, failure) -> failure)
+                .thenComposeAsync(this::finish, call.loop());
+    }
+
+    /** After progress the caller needs the count and the end offsets. Its next request gets a lasting error. */
+    private CompletableFuture<RedriveQueueResponse> finish(@Nullable Throwable failure) {
+        finished = true;
+        lease.release();
+        return undo(kept).thenApply(returned -> {
+            if (failure != null && response.getRedriven() == 0) {
+                throw QueueCall.cause(failure).exception();
+            }
+            return response.build();
+        });
     }
 
     private CompletableFuture<Void> moveBatches() {
-        return call.retry("the dead letters of queue '" + call.name() + "'", this::nextBatch)
-                .thenCompose(batch -> {
-                    response.setDone(batch.isEmpty());
-                    return batch.isEmpty()
-                            ? QueueCall.done()
-                            : move(batch)
-                                    .thenCompose(moved -> call.context().clock().nanos() < stopNanos
-                                            ? moveBatches()
-                                            : QueueCall.done());
-                });
+        if (response.getDone() || (response.getRedriven() > 0 && nowNanos() - stopNanos >= 0)) {
+            return QueueCall.done();
+        }
+        return call.retry("the dead letters of queue '" + call.name() + "', or memory for them", this::nextBatch)
+                .thenComposeAsync(
+                        batch -> {
+                            response.setDone(batch.isEmpty());
+                            return batch.isEmpty()
+                                    ? QueueCall.done()
+                                    : move(batch, mover.until(nowNanos() + PUBLISH_TIMEOUT_NANOS));
+                        },
+                        call.loop())
+                .thenComposeAsync(moved -> moveBatches(), call.loop());
     }
 
     /** Empty only if every letter below the end offsets is finished. */
     private CompletableFuture<List<ReceivedRecord>> nextBatch() {
-        return call.startOffsets(letters.name())
-                .thenCompose(starts -> QueueCall.partitions(letters).stream()
-                        .limit(response.getEndOffsetsCount())
-                        .filter(id -> starts.getOrDefault(id, 0L) < response.getEndOffsets(id.partition()))
-                        .findFirst()
-                        .map(this::lock)
-                        .orElseGet(() -> CompletableFuture.completedFuture(List.of())));
+        if (Stream.of(jobs, letters)
+                .anyMatch(topic -> call.image().topics().withId(topic.id()).isEmpty())) {
+            throw QueueCall.error(ErrorCode.RESOURCE_NOT_FOUND, "queue '" + call.name() + "' was deleted");
+        }
+        return reserve()
+                .thenCompose(reserved -> call.startOffsets(letters.name()))
+                .thenComposeAsync(
+                        starts -> QueueCall.partitions(letters).stream()
+                                .limit(response.getEndOffsetsCount())
+                                .filter(id -> starts.getOrDefault(id, 0L) < response.getEndOffsets(id.partition()))
+                                .findFirst()
+                                .map(this::lock)
+                                .orElseGet(() -> CompletableFuture.completedFuture(List.of())),
+                        call.loop());
+    }
+
+    /** Each batch takes a new lease, so that redrives take turns. */
+    private CompletableFuture<Boolean> reserve() {
+        var granted = new CompletableFuture<Boolean>();
+        lease.release();
+        lease = memory.acquire((long) COPIES * bytesMax, () -> call.loop().execute(() -> granted.complete(true)));
+        return granted;
     }
 
     private CompletableFuture<List<ReceivedRecord>> lock(PartitionId id) {
@@ -118,42 +159,94 @@ final class QueueRedrive {
                 .setAcquire(AcquireRecords.newBuilder()
                         .addPartitions(ShareGroups.message(id))
                         .setMaxRecords(BATCH_RECORDS)
-                        .setMaxBytes(BATCH_BYTES)
-                        .setMaxRecordBytes(RECORD_BYTES_MAX)
+                        .setMaxRecordBytes(bytesMax)
                         .setLockMs(LOCK_MS)
                         .setWaitMs(WAIT_MS));
-        return call.shares().router().toLeader(id, request).thenCompose(locked -> {
-            QueueCall.throwIfSet(locked.getAcquired().getError());
-            List<ReceivedRecord> covered = new ArrayList<>();
-            List<ReceivedRecord> newer = new ArrayList<>();
-            for (ReceivedRecord letter : locked.getAcquired().getRecordsList()) {
-                (letter.getRecord().getOffset() < response.getEndOffsets(id.partition()) ? covered : newer).add(letter);
-            }
-            return unlock(newer, queues::undo).thenApply(returned -> {
-                if (covered.isEmpty()) {
-                    throw QueueCall.error(
-                            ErrorCode.REQUEST_TIMED_OUT,
-                            "another redrive or consumer holds the remaining ones; retry when its locks have ended");
-                }
-                return covered;
-            });
-        });
+        return call.shares()
+                .router()
+                .toLeader(id, request)
+                .thenComposeAsync(locked -> onLocked(id, locked.getAcquired()), call.loop());
     }
 
-    private CompletableFuture<Void> move(List<ReceivedRecord> batch) {
-        var request = PublishRequest.newBuilder().setTopic(jobs.name()).setTimeoutMs(PUBLISH_TIMEOUT_MS);
-        batch.forEach(letter -> request.addRecords(job(letter.getRecord())));
-        return publish.open(call.caller()).publish(request.build()).thenCompose(published -> {
-            List<ReceivedRecord> stored = new ArrayList<>();
-            List<ReceivedRecord> failed = new ArrayList<>();
-            for (int i = 0; i < batch.size(); i++) {
-                (i < published.getResultsCount() && published.getResults(i).hasOffset() ? stored : failed)
-                        .add(batch.get(i));
+    /** Fails unless it has letters to move. */
+    private CompletableFuture<List<ReceivedRecord>> onLocked(PartitionId id, AcquiredRecords locked) {
+        if (locked.getError().getCode() == ErrorCode.MESSAGE_TOO_LARGE.number()) {
+            if (bytesMax == RECORD_BYTES_MAX) {
+                throw QueueCall.error(
+                        ErrorCode.MESSAGE_TOO_LARGE,
+                        "a dead letter exceeds 16 MiB or 10,000 headers; read it with a consumer of '" + letters.name()
+                                + "', then purge it");
             }
-            response.setRedriven(response.getRedriven() + stored.size());
-            return CompletableFuture.allOf(unlock(stored, queues::acknowledgeForStream), unlock(failed, queues::undo))
-                    .thenRun(() -> QueueCall.throwIfSet(published.getError()));
-        });
+            bytesMax *= 2;
+            throw QueueCall.error(ErrorCode.OVERLOADED, "a large letter needs a larger reservation");
+        }
+        QueueCall.throwIfSet(locked.getError());
+        List<ReceivedRecord> covered = new ArrayList<>();
+        List<String> others = new ArrayList<>();
+        for (ReceivedRecord letter : locked.getRecordsList()) {
+            if (!finished && letter.getRecord().getOffset() < response.getEndOffsets(id.partition())) {
+                covered.add(letter);
+            } else {
+                others.add(letter.getReceipt());
+            }
+        }
+        return undo(others)
+                .thenApplyAsync(
+                        returned -> {
+                            if (covered.isEmpty()) {
+                                throw firstRefusal != null
+                                        ? firstRefusal
+                                        : QueueCall.error(
+                                                ErrorCode.REQUEST_TIMED_OUT,
+                                                "another redrive or consumer holds the remaining ones;"
+ + " retry when its locks have ended");
+                            }
+                            return covered;
+                        },
+                        call.loop());
+    }
+
+    private CompletableFuture<Void> move(List<ReceivedRecord> batch, CallContext caller) {
+        List<PublishRecord> records =
+                batch.stream().map(letter -> job(letter.getRecord()).build()).toList();
+        TopicImage current = call.image().topics().withId(jobs.id()).orElse(jobs);
+        return publish.republish(current, records, caller)
+                .thenComposeAsync(published -> onPublished(batch, published, caller), call.loop());
+    }
+
+    private CompletableFuture<Void> onPublished(
+            List<ReceivedRecord> batch, PublishResponse published, CallContext caller) {
+        ErrorCode code = ErrorCode.ofNumber(published.getError().getCode());
+        if (published.getResultsCount() == 0
+                && (code == ErrorCode.MESSAGE_TOO_LARGE || code == ErrorCode.INVALID_RECORD)) {
+            if (batch.size() > 1) { // nothing was sent; find the letters at fault
+                List<ReceivedRecord> rest = batch.subList(batch.size() / 2, batch.size());
+                return move(batch.subList(0, batch.size() / 2), caller)
+                        .whenCompleteAsync(
+                                (moved, failure) -> {
+                                    if (failure != null) {
+                                        rest.forEach(letter -> kept.add(letter.getReceipt()));
+                                    }
+                                },
+                                call.loop())
+                        .thenCompose(moved -> move(rest, caller));
+            } else if (firstRefusal == null) {
+                firstRefusal = QueueCall.error(
+                        code,
+                        "the dead letter at offset " + batch.get(0).getRecord().getOffset() + " stays in '"
+                                + letters.name() + "', because the queue refuses it: "
+                                + published.getError().getMessage());
+            }
+            kept.add(batch.get(0).getReceipt());
+            return QueueCall.done();
+        }
+        List<String> stored = new ArrayList<>();
+        for (int i = 0; i < batch.size(); i++) {
+            (i < published.getResultsCount() && published.getResults(i).hasOffset() ? stored : kept)
+                    .add(batch.get(i).getReceipt());
+        }
+        response.setRedriven(response.getRedriven() + stored.size());
+        return unlock(stored, queues::acknowledgeForStream).thenRun(() -> QueueCall.throwIfSet(published.getError()));
     }
 
     private PublishRecord.Builder job(ConsumedRecord letter) {
@@ -175,20 +268,25 @@ final class QueueRedrive {
         return letter.hasValue() ? job.setValue(letter.getValue()) : job;
     }
 
-    /** Ignores the caller's deadline: a letter that is published but not accepted would be published again. */
+    /** If this fails, the locks expire instead. */
+    private CompletableFuture<Boolean> undo(List<String> receipts) {
+        return unlock(receipts, queues::undo).handle((returned, failure) -> failure == null);
+    }
+
     private CompletableFuture<Void> unlock(
-            List<ReceivedRecord> locked,
+            List<String> receipts,
             BiFunction<AcknowledgeRequest, CallContext, CompletableFuture<AcknowledgeResponse>> action) {
         var request = AcknowledgeRequest.newBuilder().setGroup(letters.name());
-        locked.forEach(letter -> request.addAcknowledgementsBuilder().setReceipt(letter.getReceipt()));
-        CallContext caller = call.caller();
-        return locked.isEmpty()
+        receipts.forEach(receipt -> request.addAcknowledgementsBuilder().setReceipt(receipt));
+        return receipts.isEmpty()
                 ? QueueCall.done()
-                : action.apply(
-                                request.build(),
-                                CallContext.ofClient(
-                                        caller.principal(), caller.clientId(), caller.host(), caller.clientListener()))
+                : QueueCall.done()
+                        .thenCompose(start -> action.apply(request.build(), mover))
                         .thenAccept(ended ->
                                 ended.getResultsList().forEach(result -> QueueCall.throwIfSet(result.getError())));
+    }
+
+    private long nowNanos() {
+        return call.context().clock().nanos();
     }
 }

@@ -6,12 +6,16 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CreateProducerTokenRequest;
 import io.flotilla.proto.v1.CreateProducerTokenResponse;
+import io.flotilla.proto.v1.PublishRecord;
+import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -70,6 +74,29 @@ public final class PublishApi {
     /** A session for one call. It needs no closing. */
     public PublishSession open(CallContext caller) {
         return new OrderedSession(context, router, caller, sessions.getAndIncrement());
+    }
+
+    /**
+     * Publishes records that the topic has held before, and so compresses those that are too large without. They cannot
+     * reach another topic that has taken its name. Errors are in the response.
+     *
+     * @param caller has a deadline
+     */
+    public CompletableFuture<PublishResponse> republish(
+            TopicImage topic, List<PublishRecord> records, CallContext caller) {
+        var request = PublishRequest.newBuilder()
+                .setTopic(topic.name())
+                .addAllRecords(records)
+                .build();
+        var pending = new PendingPublish(new AbortSignal(), 0, false, caller.deadlineNanos());
+        try {
+            PublishValidator.checkFields(request, context.image().get());
+            context.topics().authorize(topic.name(), AclOperation.WRITE, caller);
+            router.routeCompressing(request, topic, caller.principal(), sessions.getAndIncrement(), pending);
+        } catch (FlotillaException e) {
+            pending.reject(e.error());
+        }
+        return pending.response();
     }
 
     /** {@link PublishSession#overheadBytes} of any request with at most this many records. */

@@ -6,6 +6,9 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicSettings;
 import io.flotilla.model.record.BatchLayout;
+import io.flotilla.model.record.BatchRewrite;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.SparseSequence;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.TransactionalProducer;
@@ -58,6 +61,13 @@ final class PublishRouter {
         submit(principal, token == null ? BatchLayout.NO_PRODUCER_ID : token.producerId(), null, topic.id(), batches);
     }
 
+    /** As {@link #route} without a token, but compresses the batches that exceed the topic's max.message.bytes. */
+    void routeCompressing(
+            PublishRequest request, TopicImage topic, String principal, long stickiness, PendingPublish pending) {
+        List<PendingBatch> batches = encode(request, null, topic, stickiness, pending, true);
+        submit(principal, BatchLayout.NO_PRODUCER_ID, null, topic.id(), batches);
+    }
+
     /** The first half of {@link #route}. Returns the batches by partition, and in request order within each. */
     List<PendingBatch> encode(
             PublishRequest request,
@@ -65,6 +75,16 @@ final class PublishRouter {
             TopicImage topic,
             long stickiness,
             PendingPublish pending) {
+        return encode(request, token, topic, stickiness, pending, false);
+    }
+
+    private List<PendingBatch> encode(
+            PublishRequest request,
+            @Nullable ProducerToken token,
+            TopicImage topic,
+            long stickiness,
+            PendingPublish pending,
+            boolean compressToFit) {
         PublishValidator.checkWritable(topic.name(), context.image().get()); // the lookup may have awaited metadata
         TopicSettings settings = topic.settings();
         int partitions = topic.partitions().size();
@@ -80,7 +100,9 @@ final class PublishRouter {
         long nowMs = context.clock().wallMs();
         PublishValidator.checkRecords(request, topic, settings.log(), nowMs);
         List<PendingBatch> batches = new ArrayList<>();
-        for (BatchEncoder.Encoded batch : BatchEncoder.encode(request.getRecordsList(), layout, nowMs)) {
+        for (BatchEncoder.Encoded plain : BatchEncoder.encode(request.getRecordsList(), layout, nowMs)) {
+            BatchEncoder.Encoded batch =
+                    compressToFit && plain.entry().remaining() > settings.maxMessageBytes() ? compress(plain) : plain;
             PublishValidator.checkBatchSize(
                     batch.indexes().get(0),
                     batch.indexes().length(),
@@ -97,6 +119,15 @@ final class PublishRouter {
                 request.getRecordsCount(),
                 layout.partitions() < partitions ? newToken(producerId, topic).encode() : "");
         return batches;
+    }
+
+    private static BatchEncoder.Encoded compress(BatchEncoder.Encoded batch) {
+        try {
+            ByteBuffer entry = BatchRewrite.compressed(BatchView.at(batch.entry(), 0), Codec.ZSTD);
+            return new BatchEncoder.Encoded(batch.partition(), batch.number(), batch.indexes(), entry);
+        } catch (LinkageError noNativeLibrary) { // logged at startup
+            return batch;
+        }
     }
 
     void submit(

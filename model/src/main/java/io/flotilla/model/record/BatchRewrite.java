@@ -120,10 +120,21 @@ public final class BatchRewrite {
         return assigned(entry(fields, payload.bytes(), payload.end()), batch);
     }
 
+    /** A compressed copy of a produced batch that is uncompressed and protobuf-encoded. */
+    public static ByteBuffer compressed(BatchView batch, Codec codec) {
+        var records = new Target(batch.uncompressedSize());
+        records.put(batch.payload());
+        return withPayload(batch, batch.attributes() | codec.id(), Compression.compress(codec, records.payload()));
+    }
+
     /** Copies a produced batch and replaces its payload with another encoding of the same records. */
     static ByteBuffer withPayload(BatchView batch, Compression.Payload payload) {
+        return withPayload(batch, batch.attributes(), payload);
+    }
+
+    private static ByteBuffer withPayload(BatchView batch, int attributes, Compression.Payload payload) {
         var fields = new BatchFields()
-                .attributes(batch.attributes())
+                .attributes(attributes)
                 .counts(batch.lastOffsetDelta(), batch.recordCount(), batch.uncompressedSize())
                 .producer(batch.producerId(), batch.producerEpoch(), batch.baseSequence())
                 .timestamps(batch.baseTimestampMs(), batch.maxTimestampMs());

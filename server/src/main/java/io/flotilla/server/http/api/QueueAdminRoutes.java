@@ -46,7 +46,7 @@ final class QueueAdminRoutes {
         AdminRoutes.readBody(
                 call,
                 body,
-                List.of("dead_letters"),
+                List.of("dead_letters", "dry_run", "end_offsets", "topic_id"),
                 () -> call.respondWith(
                         () -> api(call).purge(body.setName(call.resource()).build(), call.caller())));
     }
@@ -56,7 +56,7 @@ final class QueueAdminRoutes {
         AdminRoutes.readBody(
                 call,
                 body,
-                List.of("end_offsets"),
+                List.of("end_offsets", "topic_id"),
                 () -> call.respondWith(
                         () -> api(call).redrive(body.setName(call.resource()).build(), call.caller())));
     }
