@@ -248,7 +248,7 @@ final class Sessions {
         return current.get(number % current.size()).address();
     }
 
-    private Map<String, String> config(Map<String, String> more) {
+    Map<String, String> config(Map<String, String> more) {
         Map<String, String> config = new HashMap<>(more);
         config.put(
                 "bootstrap.servers", nodes.stream().map(ContainerNode::endpoint).collect(Collectors.joining(",")));

@@ -122,9 +122,18 @@ public final class SoakRun {
         deployment.createTopic(new NewTopic(bystanderLedger.topic(), Ledger.PARTITIONS, 3));
         Sessions sessions = new Sessions(deployment, churnLedger);
         sessions.prepare();
+        List<Churn.ClientType> clients = new ArrayList<>(sessions.types());
+        List<Backlog> backlogs = new ArrayList<>();
+        for (Backlog.Type type : Backlog.Type.values()) {
+            // Waiting jobs become due about when the replacement ends.
+            Backlog backlog = new Backlog(type, settings.ageing().plusSeconds(75), sessions::config, checker, clock);
+            backlog.fill();
+            backlogs.add(backlog);
+            clients.add(backlog.clients());
+        }
         String servers = deployment.cluster().bootstrapServers();
         try (Bystander bystander = new Bystander(servers, bystanderLedger, checker, clock);
-                Churn churn = new Churn(sessions.types(), settings.seed(), checker, clock)) {
+                Churn churn = new Churn(clients, settings.seed(), checker, clock)) {
             out.printf("ready       %s%n", servers);
             age(deployment, churn);
             checker.onFirstState(sessions.firstState());
@@ -139,6 +148,7 @@ public final class SoakRun {
             checker.onLeaders(deployment.admin(SoakRun::leaders));
             out.printf("clients     %s%nbystander   %s%n", churn.completed(), bystander.summary());
         }
+        backlogs.forEach(backlog -> out.printf("queue       %s%n", backlog.finish()));
     }
 
     /** Samples the nodes before any is replaced, because a new process would hide a leak. */

@@ -7,6 +7,7 @@ import io.flotilla.chaos.soak.SoakChecker.Kind;
 import io.flotilla.chaos.soak.SoakChecker.Leader;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +40,35 @@ class SoakCheckerTest {
         sample(resource, i -> i / 6 * 10 * resource.tolerance());
         sample(resource, i -> Math.min(i, 4) * 10 * resource.tolerance());
         assertThat(checker.anomalies()).isEmpty();
+    }
+
+    @Test
+    void anUnfinishedJobMustBeInTheLogAndInTheDepth() {
+        JobLedger jobs = new JobLedger("jobs", checker);
+        jobs.onPublished(jobs.next());
+        jobs.next(); // its publish failed
+        BitSet first = BitSet.valueOf(new long[] {1});
+        jobs.check(1, first);
+        jobs.check(2, first);
+        assertThat(checker.anomalies()).isEmpty();
+
+        jobs.check(0, first);
+        jobs.check(1, new BitSet());
+        jobs.check(3, first);
+        assertThat(checker.anomalies()).isEqualTo(Map.of(Kind.LOSS, 2, Kind.WRONG_READ, 1));
+    }
+
+    @Test
+    void aJobMayComeAgainOnlyUntilItIsAccepted() {
+        JobLedger jobs = new JobLedger("jobs", checker);
+        jobs.onPublished(jobs.next());
+        jobs.onDelivered(0);
+        jobs.onDelivered(0);
+        jobs.onAccepted(0);
+        assertThat(checker.anomalies()).isEmpty();
+
+        jobs.onDelivered(0);
+        assertThat(checker.anomalies()).isEqualTo(Map.of(Kind.WRONG_READ, 1));
     }
 
     @Test
