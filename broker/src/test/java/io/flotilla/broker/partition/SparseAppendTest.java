@@ -17,6 +17,8 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.SparseSequence;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -41,6 +43,20 @@ class SparseAppendTest {
         assertThat(append(20, batch(30)).code()).isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
         assertThat(append(10, batch(20), batch(SparseSequence.MAX)).get().lastOffset())
                 .isEqualTo(5);
+    }
+
+    @Test
+    void retryOfACompressedBatchMustHaveItsPayload() {
+        assertThat(append(ANY, compressed(1_000)).get().duplicate()).isFalse();
+        assertThat(append(ANY, compressed(1_000)).get().duplicate()).isTrue();
+        assertThat(append(ANY, compressed(1_001)).code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+    }
+
+    private static ByteBuffer compressed(int bytes) {
+        return new RecordBatchBuilder(Codec.ZSTD, bytes)
+                .producer(PRODUCER, 0, 10)
+                .add(1, null, new byte[bytes])
+                .build();
     }
 
     @Test
@@ -181,6 +197,10 @@ class SparseAppendTest {
                         null),
                 callback);
         leader.settle();
+        while (!leader.validations.isEmpty()) {
+            leader.validations.remove().run();
+            leader.settle();
+        }
         return callback;
     }
 }

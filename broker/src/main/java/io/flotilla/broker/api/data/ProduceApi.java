@@ -15,6 +15,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
@@ -173,10 +174,12 @@ public final class ProduceApi {
     private AppendRequest.Sparse sparse(SparseSequences options, Acks acks, ByteBuffer batches) {
         requireForSparse(acks == Acks.ALL, "ACKS_ALL");
         requireForSparse(options.getPrevious() >= 0, "that previous is absent or at least 0");
+        // A queue's redrive compresses large jobs. Its retries have the same bytes, which a client's need not.
+        boolean fromBroker = path.listener().equals(BrokerRegistration.INTERNAL_LISTENER);
         BatchView last = null;
         for (BatchView batch : BatchRegion.of(batches)) {
             requireForSparse(batch.isIdempotent(), "a producer_id from InitProducer");
-            requireForSparse(batch.codec() == Codec.NONE, "uncompressed batches");
+            requireForSparse(batch.codec() == Codec.NONE || fromBroker, "uncompressed batches");
             requireForSparse(
                     last == null
                             || (last.producerId() == batch.producerId()

@@ -94,8 +94,11 @@ final class SparseRetry implements AppendCallback {
             throw error((SequenceSearch.Missing) result).exception();
         }
         BatchView stored = found.batch();
-        boolean sameShape = stored.lastOffsetDelta() == retry.lastOffsetDelta() && stored.codec() == Codec.NONE;
-        if (sameShape && stored.recordCount() < retry.recordCount()) {
+        boolean compressed = retry.codec() != Codec.NONE;
+        boolean sameShape =
+                stored.lastOffsetDelta() == retry.lastOffsetDelta() && (compressed || stored.codec() == Codec.NONE);
+        if (sameShape
+                && (stored.recordCount() < retry.recordCount() || (compressed && stored.deleteHorizonMs() >= 0))) {
             throw unverifiable("its batch at offset " + stored.baseOffset() + " was compacted")
                     .exception();
         }
@@ -110,6 +113,9 @@ final class SparseRetry implements AppendCallback {
     }
 
     private static boolean haveSameRecords(BatchView stored, BatchView retry) {
+        if (retry.codec() != Codec.NONE) { // no memory is reserved to decompress them
+            return stored.codec() == retry.codec() && stored.payload().equals(retry.payload());
+        }
         boolean timestampsRewritten = stored.hasAppendTimestamps() || stored.deleteHorizonMs() >= 0;
         RecordReader left = RecordReader.of(stored);
         RecordReader right = RecordReader.of(retry);
