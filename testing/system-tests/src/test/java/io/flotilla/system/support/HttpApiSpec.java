@@ -66,7 +66,8 @@ public final class HttpApiSpec {
     }
 
     private String operation(String method, String path) {
-        String template = path.replaceFirst("^(/v1/(?:share-|transactional-)?(topic|group|id)s)/[^/]+", "$1/{$2}");
+        String template =
+                path.replaceFirst("^(/v1/(?:share-|transactional-)?(topic|group|id|queue)s)/[^/]+", "$1/{$2}");
         return "/paths/" + template.replace("/", "~1") + "/" + method.toLowerCase(Locale.ROOT);
     }
 
