@@ -262,6 +262,9 @@ final class QueueRedrive {
                 }
             }
         }
+        if (call.image().shareGroupConfig(jobs.name()).delayMs() > 0) {
+            job.setDelayMs(0); // the queue has delayed it once
+        }
         if (letter.hasKey()) {
             job.setKey(letter.getKey());
         }

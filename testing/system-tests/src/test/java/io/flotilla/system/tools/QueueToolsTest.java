@@ -288,6 +288,14 @@ class QueueToolsTest {
     }
 
     @Test
+    void redrivenJobIsNotDelayedAgain() {
+        queues.createQueue("late", 1, 1, Map.of("share.delivery.delay.ms", "600000"));
+        publish("late.dlq", Stream.of(record("j")));
+        assertThat(queues.redriveQueue("late")).isOne();
+        assertThat(StubQueue.describe(receive("late"))).containsExactly("j#1");
+    }
+
+    @Test
     void concurrentRedrivesMoveEachLetterOnce() {
         withDeadLetters("many", 2_500, record("j"));
         var other = CompletableFuture.supplyAsync(() -> queues.redriveQueue("many"));
