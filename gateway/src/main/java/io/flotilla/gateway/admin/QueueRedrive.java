@@ -199,7 +199,7 @@ final class QueueRedrive {
                                         : QueueCall.error(
                                                 ErrorCode.REQUEST_TIMED_OUT,
                                                 "another redrive or consumer holds the remaining ones;"
- + " retry when its locks have ended");
+                                                        + " retry when its locks have ended");
                             }
                             return covered;
                         },
