@@ -159,7 +159,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     }
 
     /** Scans up to {@code limit} records, at least 1, from an offset below the readable end. */
-    public Scan scan(long from, int limit, ShareGroupConfig config, long nowMs) {
+    public Scan scan(long from, int limit, ShareGroupConfig config) {
         List<ScannedRecord> records = new ArrayList<>();
         long end = from;
         long hidden = 0;
@@ -189,10 +189,6 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     /** Scans the records at the offsets, which must be below the readable end. Leaves out those that are missing. */
     public List<ScannedRecord> scanAt(NavigableSet<Long> offsets, ShareGroupConfig config) {
-        return scanAt(offsets, config, Long.MAX_VALUE);
-    }
-
-    List<ScannedRecord> scanAt(NavigableSet<Long> offsets, ShareGroupConfig config, long nowMs) {
         List<ScannedRecord> records = new ArrayList<>();
         Long from = offsets.ceiling(log.view().logStart());
         while (from != null) {

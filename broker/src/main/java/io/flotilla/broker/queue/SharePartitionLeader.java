@@ -447,14 +447,14 @@ final class SharePartitionLeader {
                     state,
                     state.scanBytes(offsets.size(), rescan.limit()),
                     offsets.isEmpty() ? Runnable::run : reader.executor(context.ports.readers(), offsets.first()),
-                    () -> unfiltered.scanAt(offsets, current, now.wallMs()),
+                    () -> unfiltered.scanAt(offsets, current),
                     scanned -> state.onRescanned(rescan, scanned, context.now()));
         } else if (limit > 0) {
             startScan(
                     state,
                     state.scanBytes(limit, limit),
                     reader.executor(context.ports.readers(), from),
-                    () -> reader.scan(from, limit, current, now.wallMs()),
+                    () -> reader.scan(from, limit, current),
                     scan -> {
                         if (state.nextOffset() == from) { // otherwise a purge or retention has counted some of it
                             state.onCompacted(scan.end() - from - scan.records().size() - scan.hidden());
