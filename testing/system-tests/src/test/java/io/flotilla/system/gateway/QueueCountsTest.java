@@ -1,5 +1,6 @@
 package io.flotilla.system.gateway;
 
+import static io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,13 +9,18 @@ import io.flotilla.client.NewPartitions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.ShareGroupDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.Scrape;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -32,6 +38,8 @@ class QueueCountsTest {
                     "100",
                     "log.cleaner.backoff.ms",
                     "100"));
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Test
     void depthIncludesPartitionsThatNoWorkerHasRead() throws IOException {
@@ -82,6 +90,38 @@ class QueueCountsTest {
         }
     }
 
+    @Test
+    void compactedRecordsCountAsLostWhetherOrNotTheyWereScanned() throws IOException {
+        try (var queue = queue(
+                "compacted",
+                1,
+                Map.of(
+                        "cleanup.policy",
+                        "compact",
+                        "segment.ms",
+                        "100",
+                        "max.compaction.lag.ms",
+                        "100",
+                        "min.cleanable.dirty.ratio",
+                        "0"))) {
+            queue.publish("a", "b-scanned", "c-scanned");
+            queue.acknowledge(
+                    ACKNOWLEDGE_TYPE_ACCEPT,
+                    queue.receive(queue.request().setMaxRecords(1).setWaitMs(QueueClient.WAIT_MS)));
+            queue.publish("b-unscanned");
+            queue.publish("c-unscanned", "b", "c");
+            long laterMs = System.currentTimeMillis() + 60_000; // rolls the segment
+            queue.publish(Stream.of(QueueClient.record("d").setTimestampMs(laterMs)));
+            Await.until("compaction", TIMEOUT, () -> values(queue).equals(List.of("a", "b", "c", "d")));
+
+            Await.until("an empty queue", TIMEOUT, () -> {
+                queue.receive(queue.request()).forEach(job -> queue.acknowledge(ACKNOWLEDGE_TYPE_ACCEPT, job));
+                return depth(queue) == 0;
+            });
+            assertCounts(queue, 0, 4);
+        }
+    }
+
     private static QueueClient queue(String name, int partitions, Map<String, String> configs) {
         CLUSTER.createTopic(new NewTopic(name, partitions, 1).withConfigs(configs));
         return new QueueClient(CLUSTER.address(1), name);
@@ -90,6 +130,21 @@ class QueueCountsTest {
     /** Gives the group state of partition 0 only, which a worker's request does not do reliably. */
     private static void startAtZero(String group, String topic) {
         CLUSTER.admin().shareGroups().alterShareGroupOffsets(group, Map.of(new TopicPartition(topic, 0), 0L));
+    }
+
+    private static List<String> values(QueueClient queue) {
+        List<String> values = new ArrayList<>();
+        var read = ReadRequest.newBuilder()
+                .setTopic(queue.name)
+                .setPartition(0)
+                .setOffset(0)
+                .setStopAtEnd(true);
+        queue.stubs
+                .streams()
+                .read(read.build())
+                .forEachRemaining(response -> response.getRecordsList()
+                        .forEach(record -> values.add(record.getValue().toStringUtf8())));
+        return values;
     }
 
     private static Collection<ShareGroupDescription.Partition> partitions(QueueClient queue) {
