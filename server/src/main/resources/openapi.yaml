@@ -752,6 +752,7 @@ components:
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
         partition: {type: integer, description: By default chosen from the key.}
         timestamp_ms: {type: integer, format: int64, description: By default the broker's time.}
+        delay_ms: {type: integer, format: int64, description: Queues deliver the record this long after its append. At most 10 years.}
     Header:
       type: object
       additionalProperties: false
