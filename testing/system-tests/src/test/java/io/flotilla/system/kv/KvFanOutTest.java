@@ -7,7 +7,8 @@ import io.flotilla.proto.v1.KvServiceGrpc;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.proto.v1.WatchKeysResponse;
 import io.flotilla.system.support.InProcessCluster;
-import io.flotilla.system.support.StubClient;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,16 +28,20 @@ class KvFanOutTest {
 
     @Test
     void theLargestValueReachesAThousandWatchers() throws Exception {
-        List<StubClient> clients = new ArrayList<>();
+        List<ManagedChannel> clients = new ArrayList<>();
         List<Watcher> watchers = new ArrayList<>();
         try (var kv = new Kv(NODE.config(Map.of()))) {
             for (int i = 0; i < 1_000; i++) {
                 if (i % 50 == 0) {
-                    clients.add(new StubClient(NODE.address(1)));
+                    // A small window makes the client read more slowly than the broker writes, as over a network.
+                    clients.add(NettyChannelBuilder.forTarget(NODE.address(1))
+                            .usePlaintext()
+                            .flowControlWindow(16 << 10)
+                            .build());
                 }
                 var watcher = new Watcher();
                 watchers.add(watcher);
-                KvServiceGrpc.newStub(clients.get(i / 50).channel())
+                KvServiceGrpc.newStub(clients.get(i / 50))
                         .watchKeys(WatchKeysRequest.newBuilder().setKey("/a").build(), watcher);
                 watcher.started.get();
             }
@@ -47,7 +52,7 @@ class KvFanOutTest {
                 assertThat(watcher.valueBytes.get()).isEqualTo(256 << 10);
             }
         } finally {
-            clients.forEach(StubClient::close);
+            clients.forEach(ManagedChannel::shutdownNow);
         }
     }
 
