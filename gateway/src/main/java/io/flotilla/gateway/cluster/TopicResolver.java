@@ -123,7 +123,8 @@ public final class TopicResolver {
                 .named(name)
                 .orElseThrow(() -> error(
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                        "topic '" + name + "' does not exist; create it with flotilla topics --create"));
+                        "topic '" + name + "' does not exist; create it with flotilla topics --create,"
+                                + " or a queue with flotilla queues --create"));
         if (!has(topic, partition)) {
             throw error(
                     ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
