@@ -42,7 +42,7 @@ final class FinishedOffsetsReader {
     }
 
     /** Does no work per record: millions can be parked, and the coordinator's writes wait meanwhile. */
-    private static BitSet unfinished(SharePage page, long from, long to) {
+    static BitSet unfinished(SharePage page, long from, long to) {
         ParkedPage parked = ParkedPage.of(page);
         BitSet bits = parked.indexes();
         for (ShareRun run : page.getRunsList()) {

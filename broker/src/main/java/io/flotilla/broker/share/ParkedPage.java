@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 
 /** The summary of one page's parked records: unfinished ones that the leader does not hold as objects. Immutable. */
 record ParkedPage(long number, ParkedRecords stored) {
@@ -60,10 +59,6 @@ record ParkedPage(long number, ParkedRecords stored) {
     /** A copy, relative to the base offset. */
     BitSet indexes() {
         return BitSet.valueOf(stored.getIndexes().toByteArray());
-    }
-
-    LongStream offsets() {
-        return indexes().stream().mapToLong(index -> baseOffset() + index);
     }
 
     long firstOffset() {

@@ -2,7 +2,6 @@ package io.flotilla.broker.share;
 
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareRun;
-import java.util.stream.LongStream;
 
 /** Converts between unfinished records and their stored pages. */
 public final class SharePages {
@@ -13,13 +12,6 @@ public final class SharePages {
     private static final int RUN_BYTES = 100;
 
     private SharePages() {}
-
-    /** In ascending order. After a truncation, a page can list offsets beyond the next one until it is rewritten. */
-    public static LongStream unfinishedOffsets(SharePage page) {
-        LongStream resident = page.getRunsList().stream()
-                .flatMapToLong(run -> LongStream.range(run.getFirstOffset(), run.getFirstOffset() + run.getCount()));
-        return LongStream.concat(resident, ParkedPage.of(page).offsets()).sorted();
-    }
 
     /** An estimate of the heap that a leader needs to load the page. */
     static long loadBytes(SharePage page) {

@@ -313,9 +313,9 @@ class SharePartitionTest {
 
         queue.partition.limitMemory(10_000, 10_000, queue.now());
         assertThat(queue.partition.heapBytes()).isLessThan(10_000);
-        assertThat(SharePages.unfinishedOffsets(
-                        queue.partition.takeWrites().get(0).getPages(0)))
-                .hasSize(1_000);
+        var page = queue.partition.takeWrites().get(0).getPages(0);
+        assertThat(FinishedOffsetsReader.unfinished(page, 0, Long.MAX_VALUE).cardinality())
+                .isEqualTo(1_000);
 
         int resident = queue.acquire(1_000).records().size();
         queue.partition.onRescanned(queue.partition.nextRescan(1_000, queue.now()), List.of(), queue.now());
