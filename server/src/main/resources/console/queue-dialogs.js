@@ -43,8 +43,13 @@ export function editQueue(queue, report) {
 /** @param {string} name @param {"job" | "dead letter"} kind @param {Report} report */
 export function purgeQueue(name, kind, report) {
   const loss = ["This permanently deletes all ", h("b", {}, `${kind}s of ${name}`), kind === "job" ? ", even those in progress. Its dead letters stay." : ". Its other jobs stay."];
+  /** @param {object} fields */
+  const purge = (fields) => request("POST", url(["queues", name, "purge"]), { dead_letters: kind !== "job", ...fields });
+  /** Kept after an error, so that a retry spares newer records. @type {object | undefined} */
+  let range;
   confirmLoss("Purge", "queue", name, loss, async () => {
-    const { purged } = await request("POST", url(["queues", name, "purge"]), { dead_letters: kind !== "job" });
+    range ??= rangeOf(await purge({ dry_run: true }));
+    const { purged } = await purge(range);
     report(`Purged ${plural(purged, kind)}.`);
   });
 }

@@ -163,16 +163,20 @@ test("a queue's redrive continues until it is done, and leaves newer dead letter
   await row("not a PNG").waitFor({ state: "detached" });
 });
 
-test("a queue's jobs and dead letters are purged separately, once its name is typed", async () => {
+test("a queue's jobs and dead letters are purged separately, and a retry spares newer jobs", async () => {
   await click("Purge jobs");
   await confirm("Purge", "image");
   await see("The name does not match");
   await shoot("purge-queue");
+  await page.route("**/purge", (route) => (route.request().postDataJSON().dry_run ? route.continue() : route.abort()));
   await confirm("Purge", "images");
+  await see("The request may have been applied");
+  await page.unroute("**/purge");
+  await publish("images", "x".repeat(10_000));
+  await click("Purge");
   await see("Purged 4 jobs.");
   await see("Purged: 4");
-  await stat("Depth, records", "0");
-  await publish("images", "x".repeat(10_000));
+  await stat("Depth, records", "1");
   await click("Purge dead letters");
   await confirm("Purge", "images");
   await see("Purged 1 dead letter.");
