@@ -2,7 +2,7 @@
 # Runs the production components in a deterministic simulation. Each seed determines the cluster, workload and faults. The
 # replication invariants are checked after every event; at the end all faults are healed and the cluster must converge.
 #
-# Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--transactions | --queues | --kv] [--mutant NAME]
+# Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--transactions | --queues | --kv | --jobs] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
 #   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
@@ -13,6 +13,7 @@
 #   --transactions  skip the seeds without transactional producers
 #   --queues     run the seeds with share groups, which are those from 1000000; --from S starts at 1000000 + S
 #   --kv         the same for the key-value store, from 2000000
+#   --jobs       the same for a queue with retention, purges and redrives, from 3000000
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved
 #

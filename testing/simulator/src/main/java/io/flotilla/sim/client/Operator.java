@@ -100,10 +100,18 @@ public final class Operator {
 
     /** Deletes a topic and creates it again after a pause. Returns false if it does not exist. */
     public boolean recreate(String name, long pauseNanos) {
-        TopicImage topic = committed.get().topics().named(name).orElse(null);
         Wanted known = wanted.get(name);
-        if (topic != null && known != null) {
-            wanted.put(name, new Wanted(known.plan(), world.nowNanos() + pauseNanos));
+        if (known == null || !delete(name)) {
+            return false;
+        }
+        wanted.put(name, new Wanted(known.plan(), world.nowNanos() + pauseNanos));
+        return true;
+    }
+
+    /** Requests the deletion of a topic, which the caller creates again. Returns false if it does not exist. */
+    public boolean delete(String name) {
+        TopicImage topic = committed.get().topics().named(name).orElse(null);
+        if (topic != null) {
             submit(Command.newBuilder()
                     .setDeleteTopics(DeleteTopicsCommand.newBuilder()
                             .addTopics(TopicToRemove.newBuilder().setName(name).setId(Ids.bytes(topic.id())))));

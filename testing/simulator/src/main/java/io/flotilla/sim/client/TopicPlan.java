@@ -17,6 +17,11 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
     /** The dead-letter topic of share groups. No client reads it. */
     public static final TopicPlan DEAD_LETTERS = new TopicPlan("dead-letters", 1, 3, 2, Durability.SYNCED);
 
+    /** The topic and the share group of the optional queue, which CreateQueue creates. */
+    public static final String QUEUE = "jobs";
+
+    public static final String QUEUE_DEAD_LETTERS = "jobs.dlq";
+
     /** One or two topics with few partitions, usually with three replicas and min.insync.replicas=2. */
     public static List<TopicPlan> drawn(Random random, int nodes) {
         List<TopicPlan> plans = new ArrayList<>();
@@ -41,6 +46,10 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
         TopicPlan last = some.remove(some.size() - 1);
         some.add(new TopicPlan(COMPACTED, last.partitions, last.replicas, last.minIsr, last.durability));
         return some;
+    }
+
+    public static boolean isOfQueue(String name) {
+        return name.equals(QUEUE) || name.equals(QUEUE_DEAD_LETTERS);
     }
 
     public static boolean isCompacted(String name) {

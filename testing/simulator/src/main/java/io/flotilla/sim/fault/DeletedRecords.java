@@ -3,6 +3,7 @@ package io.flotilla.sim.fault;
 import io.flotilla.broker.partition.context.PartitionStatus;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.ReplicaView;
+import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.node.Node;
 import java.util.List;
 
@@ -13,18 +14,18 @@ final class DeletedRecords implements Fault {
         return "records-deleted";
     }
 
-    private static boolean isInternal(FaultContext context, PartitionId partition) {
+    private static boolean isExempt(FaultContext context, PartitionId partition) {
         return context.image()
                 .topics()
                 .withId(partition.topic())
-                .filter(topic -> context.image().isInternalTopic(topic.name()))
+                .filter(topic -> context.image().isInternalTopic(topic.name()) || TopicPlan.isOfQueue(topic.name()))
                 .isPresent();
     }
 
     @Override
     public boolean inject(FaultContext context) {
         List<PartitionId> partitions = context.partitions().stream()
-                .filter(partition -> !isInternal(context, partition))
+                .filter(partition -> !isExempt(context, partition))
                 .toList();
         if (partitions.isEmpty()) {
             return false;

@@ -12,12 +12,12 @@ final class RecreatedTopic implements Fault {
         return "topic-recreated";
     }
 
-    /** Skips the dead letters and the first topic, so that they last for the whole run. */
+    /** Skips the dead letters and the first topic, which last for the whole run, and the queue. */
     @Override
     public boolean inject(FaultContext context) {
         List<String> names = context.image().topics().byName().keySet().stream()
                 .filter(topic -> !context.image().isInternalTopic(topic))
-                .filter(topic -> !topic.equals(TopicPlan.DEAD_LETTERS.name()))
+                .filter(topic -> !topic.equals(TopicPlan.DEAD_LETTERS.name()) && !TopicPlan.isOfQueue(topic))
                 .skip(1)
                 .toList();
         if (names.isEmpty()) {

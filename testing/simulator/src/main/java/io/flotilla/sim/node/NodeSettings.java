@@ -82,8 +82,12 @@ public record NodeSettings(
                 false);
     }
 
-    /** The configuration of a node's broker. The node's disks and controller are set up separately. */
-    NodeConfig config(int id, String rack) {
+    /**
+     * The configuration of a node's broker. The node's disks and controller are set up separately.
+     *
+     * @param parks whether share partitions have so little memory that they park a few dozen records
+     */
+    NodeConfig config(int id, String rack, boolean parks) {
         String unlimited = String.valueOf(1L << 50); // the default depends on the heap size
         String controllers = voters.stream()
                 .map(voter -> Node.internalEndpoint(voter).toString())
@@ -107,7 +111,7 @@ public record NodeSettings(
                 Map.entry("transaction.state.log.replication.factor", "3"),
                 Map.entry("transaction.coordinator.max.bytes", unlimited),
                 Map.entry("group.coordinator.members.max.bytes", unlimited),
-                Map.entry("share.partitions.max.bytes", unlimited),
+                Map.entry("share.partitions.max.bytes", parks ? String.valueOf(96 << 10) : unlimited),
                 Map.entry("kv.replication.factor", "3"),
                 Map.entry("kv.history.max.bytes", "32768"),
                 Map.entry("group.coordinator.offsets.max.bytes", unlimited));

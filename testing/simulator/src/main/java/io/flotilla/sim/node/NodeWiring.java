@@ -154,7 +154,8 @@ public final class NodeWiring {
         }
         LogManager logs = new LogManager(directories);
         logs.recover(directory -> Runnable::run).toCompletableFuture().join();
-        NodeConfig config = env.settings().config(node.id(), Racks.of(env.world(), node.id()));
+        boolean parks = env.world().random("share memory").nextInt(3) > 0;
+        NodeConfig config = env.settings().config(node.id(), Racks.of(env.world(), node.id()), parks);
         BrokerPorts ports = ports();
         BrokerContext context =
                 new BrokerContext(config, ports, NodeSecurity.withoutTls(config.security(), ports.clock()));

@@ -22,16 +22,28 @@ record GroupPlan(
         int ttlMs) {
     private static final int BACKOFF_MS_MAX = 4_000;
 
+    /** The group as which a redrive reads the queue's dead letters. */
+    static final GroupPlan REDRIVES =
+            new GroupPlan(TopicPlan.QUEUE_DEAD_LETTERS, false, false, false, Integer.MAX_VALUE, 0, -1, -1);
+
     static GroupPlan drawn(String name, Random random) {
         return new GroupPlan(
                 name,
                 random.nextBoolean(),
                 random.nextInt(6) > 0,
-                random.nextInt(4) > 0,
+                random.nextInt(4) > 0 || TopicPlan.isOfQueue(name),
                 2 + random.nextInt(4),
                 random.nextBoolean() ? 0 : 1 + random.nextInt(2_000),
                 random.nextInt(3) == 0 ? -1 : random.nextInt(3) * 1_000,
                 random.nextInt(5) == 0 ? 15_000 : -1);
+    }
+
+    boolean isOfQueue() {
+        return TopicPlan.isOfQueue(name);
+    }
+
+    String deadLetterTopic() {
+        return isOfQueue() ? TopicPlan.QUEUE_DEAD_LETTERS : TopicPlan.DEAD_LETTERS.name();
     }
 
     /** The wait after the given number of failed deliveries. */
@@ -51,7 +63,7 @@ record GroupPlan(
         configs.put("share.delivery.delay.ms", Integer.toString(delayMs));
         configs.put("share.record.ttl.ms", Integer.toString(ttlMs));
         if (deadLetters) {
-            configs.put("errors.deadletterqueue.topic.name", TopicPlan.DEAD_LETTERS.name());
+            configs.put("errors.deadletterqueue.topic.name", deadLetterTopic());
         }
         return configs;
     }

@@ -1,8 +1,12 @@
 package io.flotilla.sim.queue;
 
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.sim.check.PartitionHistory;
 import io.flotilla.sim.check.StoredBatch;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 
@@ -44,14 +48,26 @@ record OnlyDeliverable(QueueLogs logs, LongSupplier clockErrorMs) implements Que
                 !group.readCommitted() || !(history.isHidden(offset) || history.isOpen(offset)),
                 "%s belongs to an aborted or open transaction",
                 delivery);
-        if (group.delayMs() >= 0) {
-            RecordReader stored = RecordReader.of(batch.orElseThrow().view());
-            while (stored.next()) {
-                if (stored.offset() == offset) {
-                    checkDue(delivery, stored.timestampMs() + group.delayMs(), "delay");
-                }
+        BatchView view = batch.orElseThrow().view();
+        RecordReader stored = RecordReader.of(view);
+        while (stored.next()) {
+            if (stored.offset() == offset) {
+                checkDue(delivery, dueMs(stored, view.appendTimeMs(), group), "delay");
             }
         }
+    }
+
+    private static long dueMs(RecordReader record, long appendMs, GroupPlan group) {
+        long dueMs = group.delayMs() < 0 ? 0 : record.timestampMs() + group.delayMs();
+        for (RecordHeader header : record.headers()) {
+            if (header.key().equals(JobProducer.DELAY_HEADER)) {
+                long delayMs = Long.parseLong(StandardCharsets.UTF_8
+                        .decode(Objects.requireNonNull(header.value()))
+                        .toString());
+                dueMs = delayMs == 0 ? 0 : appendMs + delayMs;
+            }
+        }
+        return dueMs;
     }
 
     private void checkDue(Delivery delivery, long dueMs, String wait) {

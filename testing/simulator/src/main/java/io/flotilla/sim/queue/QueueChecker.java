@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Relates the workers' deliveries and acknowledgements to the committed records, share state and dead letters, and runs
@@ -39,23 +40,29 @@ public final class QueueChecker implements Predicate {
     private static final String HEADER_PREFIX = "__dlq.errors.";
 
     final QueueLogs logs;
+    final JobsKept jobs;
     final List<GroupPlan> groups = new ArrayList<>();
 
     private final List<QueuePredicate> predicates;
     private final Map<String, Map<PartitionId, SharePartitionHistory>> queues = new TreeMap<>();
     private final Map<String, Long> counts = new TreeMap<>();
 
-    /** @param clockErrorMs the sum of all jumps of the brokers' clocks so far */
-    public QueueChecker(ClusterView cluster, Random random, LongSupplier clockErrorMs) {
+    /**
+     * @param ofQueue whether the only group is that of {@link TopicPlan#QUEUE}
+     * @param clockErrorMs the sum of all jumps of the brokers' clocks so far
+     */
+    public QueueChecker(ClusterView cluster, Random random, boolean ofQueue, LongSupplier clockErrorMs) {
         this.logs = new QueueLogs(cluster);
+        this.jobs = new JobsKept(logs, this::count);
         this.predicates = List.of(
+                jobs,
                 new AcceptStands(logs),
                 new RecordsAccounted(logs),
                 new OneLiveLock(clockErrorMs),
                 new OnlyDeliverable(logs, clockErrorMs),
                 new KeyOrder(logs));
-        for (int i = random.nextInt(3) == 0 ? 2 : 1; i > 0; i--) {
-            groups.add(GroupPlan.drawn("workers-" + i, random));
+        for (int i = random.nextInt(3) == 0 && !ofQueue ? 2 : 1; i > 0; i--) {
+            groups.add(GroupPlan.drawn(ofQueue ? TopicPlan.QUEUE : "workers-" + i, random));
         }
         counts.put(Queues.ACCEPTED, 0L);
     }
@@ -73,11 +80,18 @@ public final class QueueChecker implements Predicate {
                 .computeIfAbsent(
                         partition,
                         absent -> new SharePartitionHistory(
-                                groups.stream()
+                                Stream.concat(groups.stream(), Stream.of(GroupPlan.REDRIVES))
                                         .filter(group -> group.name().equals(name))
                                         .findFirst()
                                         .orElseThrow(),
                                 partition));
+    }
+
+    /** The share partitions of the queue and of its dead letters, if the run has them. */
+    List<SharePartitionHistory> ofQueue() {
+        return Stream.of(TopicPlan.QUEUE, TopicPlan.QUEUE_DEAD_LETTERS)
+                .flatMap(name -> logs.partitions(name).stream().map(partition -> queue(name, partition)))
+                .toList();
     }
 
     private void notify(SharePartitionHistory queue, Consumer<QueuePredicate> event) {
@@ -145,7 +159,15 @@ public final class QueueChecker implements Predicate {
     // ---- logs ----------------------------------------------------------------------------------------------------
 
     @Override
+    public void wholeLogs(ClusterView view) {
+        ofQueue().forEach(queue -> jobs.checkReplicas(queue, view.replicas(queue.partition)));
+    }
+
+    @Override
     public void afterEvent(ClusterView view, EventChanges changed) {
+        if (changed.controller()) { // JobsKept checks what these logs remove, instead of the invariants of replication
+            ofQueue().forEach(queue -> view.histories().deleting(queue.partition, Long.MAX_VALUE));
+        }
         for (ReplicaView replica : changed.replicas()) {
             for (StoredBatch batch : logs.committed.poll(replica.partition())) {
                 String topic = logs.committed
@@ -156,8 +178,10 @@ public final class QueueChecker implements Predicate {
                         .name();
                 if (topic.equals(InternalTopics.CONSUMER_OFFSETS)) {
                     onState(batch, OsProcess.WALL_MS + view.nowNanos() / World.MS);
-                } else if (topic.equals(TopicPlan.DEAD_LETTERS.name())) {
+                } else if (topic.equals(groups.get(0).deadLetterTopic())) {
                     onDeadLetters(batch);
+                } else if (topic.equals(TopicPlan.QUEUE)) {
+                    jobs.onCommitted(replica.partition(), batch);
                 }
             }
         }
@@ -181,6 +205,9 @@ public final class QueueChecker implements Predicate {
                     changed.add(queue);
                 } else if (key.hasSharePage()) {
                     SharePartitionHistory queue = queue(key.getSharePage().getPartition());
+                    if (value.getSharePage().hasParked()) {
+                        count("pages with parked records");
+                    }
                     queue.putPage(key.getSharePage().getNumber(), value.getSharePage());
                     changed.add(queue);
                 }
@@ -216,11 +243,15 @@ public final class QueueChecker implements Predicate {
                     .image()
                     .topics()
                     .named(header.apply("topic"))
-                    .ifPresent(topic -> queue(
+                    .filter(topic -> header.apply("source.id").startsWith(topic.id() + ":"))
+                    .map(topic -> queue(
                                     header.apply("group"),
                                     new PartitionId(topic.id(), Integer.parseInt(header.apply("partition"))))
-                            .record(Long.parseLong(header.apply("offset")))
-                            .deadLettered = true);
+                            .record(Long.parseLong(header.apply("offset"))))
+                    .ifPresent(source -> {
+                        source.deadLettered = true;
+                        jobs.onDeadLetter(records.offset(), batch.valueAt(records.offset()), source);
+                    });
         }
     }
 }

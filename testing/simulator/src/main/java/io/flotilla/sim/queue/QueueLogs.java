@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * The committed logs that concern share partitions. They are unknown for a while after a deposed leader has committed
@@ -37,6 +38,14 @@ final class QueueLogs {
 
     Optional<PartitionId> statePartition(GroupPlan group) {
         return committed.partitionOf(InternalTopics.CONSUMER_OFFSETS, group.name());
+    }
+
+    /** Empty while the topic does not exist. */
+    List<PartitionId> partitions(String topic) {
+        return committed.image().topics().named(topic).stream()
+                .flatMap(found -> IntStream.range(0, found.partitions().size())
+                        .mapToObj(number -> new PartitionId(found.id(), number)))
+                .toList();
     }
 
     PartitionHistory history(SharePartitionHistory queue) {
@@ -71,11 +80,12 @@ final class QueueLogs {
         defer(
                 List.of(
                         queue.partition,
-                        committed.partitionOf(TopicPlan.DEAD_LETTERS.name(), "").orElseThrow()),
+                        committed.partitionOf(queue.group.deadLetterTopic(), "").orElseThrow()),
                 check);
     }
 
-    private void defer(List<PartitionId> partitions, Runnable check) {
+    /** Runs the check once the records of these partitions are known; never if one is lost or deleted. */
+    void defer(List<PartitionId> partitions, Runnable check) {
         deferred.computeIfAbsent(partitions, absent -> new ArrayList<>()).add(check);
     }
 

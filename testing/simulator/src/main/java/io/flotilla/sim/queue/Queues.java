@@ -1,6 +1,7 @@
 package io.flotilla.sim.queue;
 
 import com.google.protobuf.TextFormat;
+import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.proto.internal.v1.ShareState;
@@ -18,10 +19,12 @@ import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The share groups of a run, which read all topics. Each has two gRPC workers and a Kafka member, which are killed or
- * paused until the faults are healed. The first group also has a stuck worker.
+ * paused until the faults are healed. The first group also has a stuck worker. In a run with a queue, its group is the
+ * only one.
  */
 public final class Queues {
     /** Name of the count of confirmed ACCEPTs that were checked against the committed state. */
@@ -30,6 +33,7 @@ public final class Queues {
     /** The longest time for which a lock outlasts its dead holder's last renewal. */
     public static final long LOCK_NANOS_MAX = StuckWorker.LOCK_MS * World.MS;
 
+    private static final int OPERATOR_HOST = 599;
     private static final int PRODUCER_HOST = 600;
     private static final int STUCK_HOST = 601;
     private static final long SETUP_NANOS = 300 * World.MS;
@@ -41,6 +45,7 @@ public final class Queues {
     private final Operator operator;
     private final Random random;
     private final JobProducer producer;
+    private final Optional<QueueOperator> queueOperator;
     private final List<WorkerProcess> processes = new ArrayList<>();
     private Optional<StuckWorker> stuck = Optional.empty();
     private boolean healed;
@@ -51,7 +56,10 @@ public final class Queues {
         this.cluster = cluster;
         this.operator = operator;
         this.random = context.world().random("workers");
-        this.producer = new JobProducer(context, PRODUCER_HOST);
+        this.producer = new JobProducer(context, checker, PRODUCER_HOST);
+        this.queueOperator = checker.groups.get(0).isOfQueue()
+                ? Optional.of(new QueueOperator(context, checker, operator, OPERATOR_HOST))
+                : Optional.empty();
         context.world().at(SETUP_NANOS, this::configure);
     }
 
@@ -61,12 +69,12 @@ public final class Queues {
                 .filter(group -> !cluster.nodes().stream()
                         .map(NodeView::applied)
                         .allMatch(image -> image.groupConfigs().containsKey(group.name())
-                                && image.topics()
-                                        .named(TopicPlan.DEAD_LETTERS.name())
-                                        .isPresent()))
+                                && image.topics().named(group.deadLetterTopic()).isPresent()))
                 .toList();
         if (!missing.isEmpty()) {
-            missing.forEach(group -> operator.configureGroup(group.name(), group.configs()));
+            missing.stream()
+                    .filter(group -> !group.isOfQueue())
+                    .forEach(group -> operator.configureGroup(group.name(), group.configs()));
             context.world().at(SETUP_NANOS, this::configure);
             return;
         }
@@ -103,18 +111,42 @@ public final class Queues {
     }
 
     public IntStream hosts() {
-        return IntStream.rangeClosed(PRODUCER_HOST, STUCK_HOST + 3 * checker.groups.size());
+        return IntStream.rangeClosed(
+                queueOperator.isPresent() ? OPERATOR_HOST : PRODUCER_HOST, STUCK_HOST + 3 * checker.groups.size());
     }
 
     /** From now on the workers live and accept every record, except for the stuck one. */
     public void heal() {
         healed = true;
-        producer.kill();
+        queueOperator.ifPresentOrElse(each -> each.enter(QueueOperator.Phase.IDLE), producer::kill);
+    }
+
+    /** Starts to compare the queue's reported counts, which needs a stable cluster. Empty once that is done. */
+    public Optional<String> uncounted() {
+        queueOperator.ifPresent(each -> each.enter(QueueOperator.Phase.COUNTING));
+        return queueOperator
+                .filter(each -> each.needsComparisons() && isStateKnown())
+                .map(each -> "DescribeQueue does not report the counts");
+    }
+
+    /** From now on the queue gets no new jobs, and its dead letters are redriven. */
+    public void drain() {
+        queueOperator.ifPresent(each -> {
+            producer.kill();
+            each.enter(QueueOperator.Phase.DRAINING);
+        });
+    }
+
+    /** The partitions that must drain. */
+    public Stream<PartitionName> partitions() {
+        return Stream.concat(
+                context.names().stream(),
+                queueOperator.stream().map(each -> new PartitionName(TopicPlan.QUEUE_DEAD_LETTERS, 0)));
     }
 
     /** Whether the groups' committed state is known. It is not if it was compacted before the history recorded it. */
     public boolean isStateKnown() {
-        return checker.groups.stream()
+        return Stream.concat(checker.groups.stream(), queueOperator.stream().map(each -> GroupPlan.REDRIVES))
                 .allMatch(group -> checker.logs
                         .statePartition(group)
                         .map(checker.logs.committed::isIntact)
@@ -123,7 +155,8 @@ public final class Queues {
 
     /** Describes a record below the partition's end that a group has not finished, and that no stuck record blocks. */
     public Optional<String> undrained(PartitionId partition, long end) {
-        for (GroupPlan group : checker.groups) {
+        boolean letters = checker.logs.partitions(TopicPlan.QUEUE_DEAD_LETTERS).contains(partition);
+        for (GroupPlan group : letters ? List.of(GroupPlan.REDRIVES) : checker.groups) {
             SharePartitionHistory queue = checker.queue(group.name(), partition);
             if (queue.nextOffset() < end) {
                 return Optional.of(queue + " is scanned up to offset " + queue.nextOffset() + " of " + end);
@@ -162,6 +195,10 @@ public final class Queues {
      */
     public Supplier<Optional<String>> kill() {
         processes.forEach(worker -> worker.client.kill());
+        queueOperator.ifPresent(each -> {
+            producer.kill();
+            each.kill();
+        });
         Delivery held = stuck.flatMap(StuckWorker::held).orElse(null);
         if (held == null) {
             return Optional::empty;

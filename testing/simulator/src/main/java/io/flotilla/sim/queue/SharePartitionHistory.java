@@ -6,6 +6,7 @@ import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareProgress;
 import io.flotilla.proto.internal.v1.ShareRun;
 import io.flotilla.proto.internal.v1.ShareState;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,8 @@ import java.util.stream.Stream;
 
 /** One share partition, as the committed records of __consumer_offsets describe it. Shares no code with the broker. */
 final class SharePartitionHistory {
+    private static final int PAGE_OFFSETS = 1_024;
+
     final GroupPlan group;
     final PartitionId partition;
 
@@ -29,9 +32,9 @@ final class SharePartitionHistory {
      * The effect of one committed batch.
      *
      * @param reopened the offsets that were finished before it, and no longer are
-     * @param dropped the increase of the count of dropped records
+     * @param dropped the increase of that counter, as are the following
      */
-    record Change(List<RecordHistory> finished, List<Long> reopened, long dropped) {}
+    record Change(List<RecordHistory> finished, List<Long> reopened, long dropped, long deadLettered, long purged) {}
 
     SharePartitionHistory(GroupPlan group, PartitionId partition) {
         this.group = group;
@@ -55,6 +58,18 @@ final class SharePartitionHistory {
         return progress.getNextOffset();
     }
 
+    ShareProgress progress() {
+        return progress;
+    }
+
+    /** The offsets below {@code end} that are unfinished or not scanned. */
+    LongStream pending(long end) {
+        return LongStream.concat(
+                unfinished.headMap(end).keySet().stream().mapToLong(Long::longValue),
+                LongStream.range(nextOffset(), end));
+    }
+
+    /** The run of a parked record is empty. */
     NavigableMap<Long, ShareRun> unfinished() {
         return unfinished;
     }
@@ -75,6 +90,9 @@ final class SharePartitionHistory {
         progress = head.getProgress();
         unfinished = new TreeMap<>();
         for (SharePage page : pages.values()) {
+            BitSet.valueOf(page.getParked().getIndexes().toByteArray()).stream()
+                    .forEach(index ->
+                            unfinished.put(page.getNumber() * PAGE_OFFSETS + index, ShareRun.getDefaultInstance()));
             for (ShareRun run : page.getRunsList()) {
                 for (int i = 0; i < run.getCount(); i++) {
                     add(record(run.getFirstOffset() + i), run, nowMs);
@@ -93,7 +111,12 @@ final class SharePartitionHistory {
                         LongStream.range(nextOffset(), previous.getNextOffset()).boxed())
                 .filter(offset -> !before.containsKey(offset))
                 .toList();
-        return new Change(finished, reopened, progress.getDropped() - previous.getDropped());
+        return new Change(
+                finished,
+                reopened,
+                progress.getDropped() - previous.getDropped(),
+                progress.getDeadLettered() - previous.getDeadLettered(),
+                progress.getPurged() - previous.getPurged());
     }
 
     private void add(RecordHistory record, ShareRun run, long nowMs) {

@@ -76,6 +76,7 @@ final class StreamWorker extends StubWorker {
                 sent.add(acks);
                 call.send(ReceiveStreamRequest.newBuilder()
                         .addAllAcknowledgements(messages(acks))
+                        .setDeferrable(sent.size() % 2 == 0)
                         .build());
             }
         }

@@ -114,10 +114,12 @@ final class Convergence {
             var unused = queues.kill();
             return;
         }
+        await("CountsAgree", SERVICE_NANOS_MAX, () -> queues.uncounted().filter(missing -> isAvailable()));
+        queues.drain();
         await(
                 "QueuesDrain",
                 DRAIN_NANOS_MAX,
-                () -> clients.names().stream()
+                () -> queues.partitions()
                         .flatMap(name -> id(name).stream())
                         .flatMap(partition -> queues.undrained(partition, highWatermark(partition)).stream())
                         .filter(missing -> isAvailable() && queues.isStateKnown())

@@ -39,6 +39,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -116,7 +117,7 @@ public final class Simulation {
         listen();
         List<TopicPlan> plans = workload.topics(random, settings.nodes().size());
         plans.forEach(operator::want);
-        this.topics = plans.size() + workload.internalTopics() + (workload.queues() ? 1 : 0);
+        this.topics = plans.size() + workload.internalTopics() + (workload.jobs() ? 2 : workload.queues() ? 1 : 0);
         List<PartitionName> names =
                 plans.stream().flatMap(plan -> plan.names().stream()).toList();
         List<Endpoint> bootstrap =
@@ -158,8 +159,16 @@ public final class Simulation {
         var checker = new QueueChecker(
                 cluster,
                 world.random("share groups"),
+                workload.jobs(),
                 () -> cluster.machines().stream().mapToLong(Node::jumpsMs).sum());
         predicates.add(checker);
+        if (workload.jobs()) {
+            List<PartitionName> names = IntStream.rangeClosed(
+                            0, world.random("queue partitions").nextInt(2))
+                    .mapToObj(number -> new PartitionName(TopicPlan.QUEUE, number))
+                    .toList();
+            return new Queues(context.of(names, cluster.observers()), checker, cluster, operator);
+        }
         operator.want(TopicPlan.DEAD_LETTERS);
         return new Queues(context, checker, cluster, operator);
     }

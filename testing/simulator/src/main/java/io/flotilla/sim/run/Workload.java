@@ -21,6 +21,7 @@ import java.util.Random;
  * @param stubs whether it has StreamService clients
  * @param transactional whether it has transactional producers
  * @param queues whether it has share groups
+ * @param jobs whether its share group is that of a queue
  * @param kv whether it has clients of the key-value store
  * @param internalPartitions of each internal topic
  */
@@ -31,13 +32,17 @@ public record Workload(
         boolean stubs,
         boolean transactional,
         boolean queues,
+        boolean jobs,
         boolean kv,
         int internalPartitions) {
-    /** The million seeds from this one have share groups, and no other seed has. */
+    /** The million seeds from this one have share groups on ordinary topics, and no other seed has. */
     private static final long FIRST_QUEUE_SEED = 1_000_000;
 
     /** The same for the key-value store. */
     private static final long FIRST_KV_SEED = 2_000_000;
+
+    /** The same for a queue that is administered through QueuesService. */
+    private static final long FIRST_JOBS_SEED = 3_000_000;
 
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
@@ -54,9 +59,12 @@ public record Workload(
                     groups.nextInt(3) == 0,
                     true,
                     false,
+                    false,
                     1 + groups.nextInt(2));
         } else if (world.seed() / FIRST_QUEUE_SEED == 2) {
-            return new Workload(false, false, false, false, false, false, true, 1);
+            return new Workload(false, false, false, false, false, false, false, true, 1);
+        } else if (world.seed() / FIRST_QUEUE_SEED == 3) {
+            return new Workload(false, false, false, false, false, true, true, false, 1 + groups.nextInt(2));
         }
         boolean grouped = groups.nextBoolean();
         boolean compacted = !grouped && world.random("compacted").nextInt(COMPACTED_ONE_IN) == 0;
@@ -65,7 +73,8 @@ public record Workload(
         Random transactions = world.random("transactions");
         boolean transactional = !grouped && !stale && !stubs && transactions.nextInt(5) > 0;
         compacted |= transactional && transactions.nextInt(COMPACTED_ONE_IN) == 0;
-        return new Workload(grouped, compacted, stale, stubs, transactional, false, false, 1 + groups.nextInt(2));
+        return new Workload(
+                grouped, compacted, stale, stubs, transactional, false, false, false, 1 + groups.nextInt(2));
     }
 
     public static Workload of(long seed) {
@@ -82,6 +91,11 @@ public record Workload(
         return FIRST_KV_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
     }
 
+    /** As {@link #withQueues}, for {@code --jobs}. */
+    public static long withJobs(long seed) {
+        return FIRST_JOBS_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
+    }
+
     /** Whether many small batches make each check expensive, so that the run is shorter and its producer slower. */
     boolean isDense() {
         return queues || kv;
@@ -96,7 +110,7 @@ public record Workload(
 
     NodeSettings applyTo(NodeSettings settings) {
         NodeSettings coordinating = internalTopics() > 0 ? settings.withGroups(internalPartitions) : settings;
-        NodeSettings cleaning = compacted ? coordinating.withCleaning() : coordinating;
+        NodeSettings cleaning = compacted || jobs ? coordinating.withCleaning() : coordinating;
         if (isDense()) { // each acknowledgement or change is a batch, and the checks take longer with every file
             return cleaning.withLargerSegments();
         }
@@ -110,6 +124,9 @@ public record Workload(
 
     /** Draws the topics. Transactions get at least two partitions. */
     List<TopicPlan> topics(Random random, int nodes) {
+        if (jobs) {
+            return List.of(new TopicPlan("topic0", 1, 3, 2, Durability.SYNCED));
+        }
         List<TopicPlan> drawn = TopicPlan.drawn(random, nodes);
         List<TopicPlan> plans = new ArrayList<>(compacted ? TopicPlan.withACompacted(drawn) : drawn);
         if (queues) { // little can be checked of a partition that has been allowed to lose records

@@ -6,6 +6,7 @@ import io.flotilla.sim.kv.SimulatedKv;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -87,6 +88,30 @@ class SimulationTest {
                         "queues: superseded receipts",
                         "queues: runs in which all had to drain");
         assertThat(run(Workload.withQueues(2))).isEqualTo(outcome);
+    }
+
+    @Test
+    void aQueueKeepsItsJobsAndIsDeterministic() {
+        List<Outcome> outcomes = LongStream.of(700, 701, 702)
+                .map(Workload::withJobs)
+                .mapToObj(SimulationTest::run)
+                .toList();
+
+        assertThat(outcomes)
+                .allSatisfy(outcome -> assertThat(outcome.failure())
+                        .as("seed %d", outcome.seed())
+                        .isEmpty());
+        assertThat(outcomes.stream().flatMap(outcome -> outcome.counts().keySet().stream()))
+                .contains(
+                        "queues: jobs acknowledged",
+                        "queues: jobs redriven",
+                        "queues: purges of jobs",
+                        "queues: deletions of the topic",
+                        "queues: pages with parked records",
+                        "queues: logs checked after retention",
+                        "queues: logs checked after cleaning",
+                        "queues: descriptions compared");
+        assertThat(run(outcomes.get(0).seed())).isEqualTo(outcomes.get(0));
     }
 
     @Test

@@ -32,7 +32,7 @@ record Mutant(
         List<Edit> edits) {
     private static final List<String> HEADERS = List.of("bug", "rule", "predicate", "workload", "fault", "test");
     private static final List<String> WORKLOADS =
-            List.of("compaction", "gateway", "groups", "kv", "queues", "stale-coordinator", "transactions");
+            List.of("compaction", "gateway", "groups", "jobs", "kv", "queues", "stale-coordinator", "transactions");
 
     /** Enough seeds to contain every kind of fault that a workload can have. */
     private static final int SAMPLE_SEEDS = 200;
@@ -148,6 +148,7 @@ record Mutant(
             case "compaction" -> all.filter(seed -> Workload.of(seed).compacted());
             case "gateway" -> all.filter(seed -> Workload.of(seed).stubs());
             case "groups" -> all.filter(seed -> Workload.of(seed).grouped());
+            case "jobs" -> all.map(Workload::withJobs);
             case "kv" -> all.map(Workload::withKv);
             case "queues" -> all.map(Workload::withQueues);
             case "stale-coordinator" -> all.filter(seed -> Workload.of(seed).stale());

@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Reads the mutants, the files that they patch and their tests from the source tree. */
 final class MutantSources {
     private static final String FOLDER = "testing/simulator/src/main/mutants";
+    private static final String SIMULATOR_TESTS = "testing/simulator/src/test/java";
     private static final String SUFFIX = ".mutant";
 
     private final Path root;
@@ -60,16 +62,21 @@ final class MutantSources {
         }
     }
 
-    /** Finds the mutant's test in the module of its first hunk. */
+    /** Finds the mutant's test in the module of its first hunk, or else in the simulator. */
     TestSource testOf(Mutant mutant) {
         Path folder = root.resolve(mutant.edits().get(0).file().replaceFirst("/src/main/.*", "/src/test/java"));
+        return testIn(folder, mutant)
+                .or(() -> testIn(root.resolve(SIMULATOR_TESTS), mutant))
+                .orElseThrow(() -> new IllegalArgumentException(
+                        folder + " has no test " + mutant.test() + "; update the mutant " + mutant.name()));
+    }
+
+    private static Optional<TestSource> testIn(Path folder, Mutant mutant) {
         try (Stream<Path> files = Files.walk(folder)) {
             return files.filter(file -> file.endsWith(mutant.testClass() + ".java"))
                     .filter(file -> read(file).contains("void " + mutant.testMethod() + "("))
                     .findFirst()
-                    .map(file -> new TestSource(folder, file))
-                    .orElseThrow(() -> new IllegalArgumentException(
-                            folder + " has no test " + mutant.test() + "; update the mutant " + mutant.name()));
+                    .map(file -> new TestSource(folder, file));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

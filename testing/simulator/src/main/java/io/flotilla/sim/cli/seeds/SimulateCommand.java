@@ -64,13 +64,16 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--kv", description = "run the seeds with the key-value store, which are those from 2000000")
     private boolean kv;
 
+    @Option(names = "--jobs", description = "run the seeds with a queue, which are those from 3000000")
+    private boolean jobs;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
         if (seeds < 1) {
             throw new ParameterException(spec.commandLine(), "--seeds " + seeds + ": must be at least 1");
         }
-        from = queues ? Workload.withQueues(from) : kv ? Workload.withKv(from) : from;
+        from = queues ? Workload.withQueues(from) : kv ? Workload.withKv(from) : jobs ? Workload.withJobs(from) : from;
         if (trace) {
             return traced(out);
         }
