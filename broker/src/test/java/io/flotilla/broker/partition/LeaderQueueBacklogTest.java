@@ -31,6 +31,7 @@ import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,11 +57,12 @@ class LeaderQueueBacklogTest {
                     loop,
                     () -> image,
                     id -> Optional.of(leader.partition),
-                    new LogReaders(Runnable::run, loop),
+                    new LogReaders(this::read, loop),
                     this::coordinate,
                     (group, topic, entries) -> new CompletableFuture<>(),
                     quota),
             List.of(loop));
+    private final List<Long> bytesAtReads = new ArrayList<>();
     private long peakBytes;
 
     LeaderQueueBacklogTest() {
@@ -98,6 +100,15 @@ class LeaderQueueBacklogTest {
         loop.pass(HOUR_MS);
 
         assertThat(offsets(receive(GROUP, 9))).containsExactly(1L);
+    }
+
+    @Test
+    void memoryIsReservedBeforeALoadAndAScan() {
+        produce(5, "a", 0);
+
+        receive(GROUP, 1);
+
+        assertThat(bytesAtReads).hasSize(2).doesNotContain(0L);
     }
 
     @Test
@@ -195,7 +206,8 @@ class LeaderQueueBacklogTest {
         assertThat(await(request(GROUP, 1)).locked()).isNull();
         assertThat(queues.update(GROUP, ORDERS_0, (state, now) -> state.parkedBytes()))
                 .matches(bytes -> await(bytes) == 0);
-        assertThat(queues.purge(GROUP, PurgeRecords.getDefaultInstance())).isCompletedExceptionally();
+        var purge = PurgeRecords.newBuilder().setPartition(ShareGroups.message(ORDERS_0));
+        assertThat(queues.purge(GROUP, purge.build())).isCompletedExceptionally();
 
         image = image.withFeatureLevel(FeatureRange.QUEUES);
         assertThat(offsets(receive(GROUP, 1))).containsExactly(20_000L);
@@ -213,6 +225,11 @@ class LeaderQueueBacklogTest {
             IntStream.range(0, Math.min(left, 80)).forEach(i -> batch.add(timestampMs, bytes, bytes));
             leader.produce(Acks.ALL, batch.build()).get();
         }
+    }
+
+    private void read(Runnable task) {
+        bytesAtReads.add(quota.usedBytes());
+        task.run();
     }
 
     private long purge() {

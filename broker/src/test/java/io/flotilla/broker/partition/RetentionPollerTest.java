@@ -42,6 +42,7 @@ class RetentionPollerTest implements ControlLoop {
         replica.leadsWith(EPOCH, 0, 1, 1).produce(Acks.ALL, 1, 2, 3).get();
         poll(3, 2);
         poll(2, 3);
+        assertThat(replica.status().logStart()).isZero();
         poll(3);
         requests.remove().completeExceptionally(new IllegalStateException("timed out"));
         settle();

@@ -95,6 +95,15 @@ class ShareRetentionTest {
     }
 
     @Test
+    void uncommittedRecordsAreUnfinished() {
+        append(4, 0);
+
+        log.shareRetention().update(FinishedOffsets.ALL, List.of(new Progress("jobs", 0, 0)), 0, 10);
+
+        assertThat(log.shareRetention().finished().end()).isEqualTo(10);
+    }
+
+    @Test
     void truncationAnotherGroupAndALaterLeaderVoidWhatIsFinished() {
         append(4, 0);
         finishAllBut(List.of());
