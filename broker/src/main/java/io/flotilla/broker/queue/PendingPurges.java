@@ -13,7 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The purges of one share partition. Each follows the leader's scans, so that it counts records and not markers,
- * aborted records or gaps. When its time is up, it skips the remaining offsets and counts them all. Loop thread only.
+ * aborted records or gaps. When its time is up, it skips the remaining offsets and counts them all, but fails at a
+ * transaction that is still open. Loop thread only.
  */
 final class PendingPurges {
     private static final Logger LOG = LoggerFactory.getLogger(PendingPurges.class);
@@ -46,7 +47,7 @@ final class PendingPurges {
         this.context = context;
     }
 
-    /** @param end Long.MAX_VALUE for the readable end */
+    /** @param end Long.MAX_VALUE for the high watermark */
     void add(long end, CompletableFuture<PurgedRecords> result) {
         purges.add(new Purge(end, context.ports.clock().nanos() + SCAN_NANOS, result));
     }
@@ -66,16 +67,31 @@ final class PendingPurges {
                         "the leader's high watermark is still below offset " + purge.end + "; retry later"));
                 continue;
             }
-            purge.end = Math.min(purge.end, reader.readableEnd());
+            purge.end = Math.min(purge.end, reader.log().highWatermark());
+            long reached = Math.min(purge.end, Math.max(reader.readableEnd(), state.nextOffset()));
             boolean last =
                     purge.end <= state.nextOffset() || context.ports.clock().nanos() >= purge.scanUntilNanos;
-            purge.count += state.purge(last ? purge.end : state.nextOffset(), context.leaderEpoch);
+            purge.count += state.purge(last ? reached : state.nextOffset(), context.leaderEpoch);
             if (last) {
                 purges.remove(purge);
-                LOG.info("Purging {} records below offset {} from {}", purge.count, purge.end, context);
-                var purged = PurgedRecords.newBuilder().setCount(purge.count).setEndOffset(purge.end);
-                writer.afterCommit(() -> purge.result.complete(purged.build()), purge::fail);
+                LOG.info("Purging {} records below offset {} from {}", purge.count, reached, context);
+                writer.afterCommit(() -> respond(purge, reached), purge::fail);
             }
+        }
+    }
+
+    private void respond(Purge purge, long reached) {
+        if (reached < purge.end) {
+            purge.fail(FlotillaError.notApplied(
+                    ErrorCode.INVALID_TXN_STATE,
+                    "the purge of " + context + " removed " + purge.count
+                            + " records, but an open transaction at offset " + reached + " kept it from offset "
+                            + purge.end + "; purge again when the transaction has ended"));
+        } else {
+            purge.result.complete(PurgedRecords.newBuilder()
+                    .setCount(purge.count)
+                    .setEndOffset(reached)
+                    .build());
         }
     }
 
