@@ -424,9 +424,15 @@ final class SharePartitionLeader {
     private void limitMemory(Running loaded, EventTime now) {
         boolean full = loaded.writer().isCoordinatorFull();
         long parkedBytes = full ? ShareQuota.PARKED_BYTES_MIN : memory.parkedBytesMax();
+        long residentBytes = memory.residentBytesMax();
+        if (context.ports.image().get().featureLevel() < FeatureRange.QUEUES) {
+            // Without parking, a share would hide ready records while memory is free.
+            residentBytes = Math.max(residentBytes, loaded.state().limitBytesInUse() + memory.growthBytesMax());
+        }
+        loaded.state().setOverdrawn(full || memory.areSummariesOverdrawn());
         loaded.state()
                 .limitMemory(
-                        Math.min(memory.residentBytesMax(), full ? COORDINATOR_FULL_BYTES : Long.MAX_VALUE),
+                        Math.min(residentBytes, full ? COORDINATOR_FULL_BYTES : Long.MAX_VALUE),
                         context.ports.image().get().featureLevel() >= FeatureRange.QUEUES ? parkedBytes : 0,
                         now);
     }

@@ -129,6 +129,18 @@ public final class ShareQuota {
             }
         }
 
+        /** Whether evictions, which no limit refuses, have taken the summaries well past their half. */
+        boolean areSummariesOverdrawn() {
+            synchronized (ShareQuota.this) {
+                return total.parkedBytes >= limitBytes / 8 * 5;
+            }
+        }
+
+        /** What a partition that cannot park may add. Some memory stays free, or no large state could be loaded. */
+        long growthBytesMax() {
+            return Math.min(residentBytesMax(), limitBytes - limitBytes / 16 - usedBytes());
+        }
+
         boolean reserveScan(long bytes) {
             return reserve(scans, bytes);
         }

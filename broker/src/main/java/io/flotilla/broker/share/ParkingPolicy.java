@@ -19,9 +19,12 @@ final class ParkingPolicy {
     /** Scanning stops at this many deliverable records, so that a backlog stays in the log. */
     private static final int SCAN_AHEAD = 2_000;
 
-    /** Stored summaries at which scanning pauses, and at which packing does. A load must fit into one message. */
-    private static final int SCAN_STORED_BYTES_MAX = 6 << 20;
+    /**
+     * Stored summaries at which scans stop parking, scans pause, and packing does. A load must fit into one message.
+     */
+    private static final int PARK_STORED_BYTES_MAX = 6 << 20;
 
+    private static final int SCAN_STORED_BYTES_MAX = 7 << 20;
     private static final int PACK_STORED_BYTES_MAX = 8 << 20;
 
     /** A record that is due within this time is worth its memory. */
@@ -33,6 +36,9 @@ final class ParkingPolicy {
     private int residentMax = SharePartition.UNFINISHED_MAX;
     private long parkedBytesMax;
     private long nextEvictionNanos = Long.MIN_VALUE;
+
+    /** The fewest resident records since the summaries became full. */
+    private int fewestWhileFull = SharePartition.UNFINISHED_MAX;
 
     ParkingPolicy(UnfinishedRecords records) {
         this.records = records;
@@ -56,16 +62,31 @@ final class ParkingPolicy {
         return records.deliverable.size() >= ahead ? 0 : Math.max(0, Math.min(2 * ahead, residentMax - records.size()));
     }
 
+    /**
+     * How many new records to scan. With full summaries they all stay resident, up to a mark that is above what an
+     * eviction leaves and below what a rescan may fill. There is also some room if a falling limit has put the records
+     * above it.
+     */
+    int scanLimit() {
+        if (!isFull()) {
+            return admissionLimit();
+        }
+        int mark = Math.max(residentMax * 11 / 16, fewestWhileFull + residentMax / 16);
+        int room = records.parked.storedBytes() < SCAN_STORED_BYTES_MAX ? mark - records.size() : 0;
+        return Math.max(0, Math.min(admissionLimit(), room));
+    }
+
     boolean isFull() {
         return isEnabled()
                 && (records.parked.heapBytes() >= parkedBytesMax
-                        || records.parked.storedBytes() >= SCAN_STORED_BYTES_MAX);
+                        || records.parked.storedBytes() >= PARK_STORED_BYTES_MAX);
     }
 
     /** Sets the limits, and evicts the records that will be needed last. */
     void limit(int resident, long parkedBytes, EventTime now) {
         residentMax = resident;
         parkedBytesMax = parkedBytes;
+        fewestWhileFull = isFull() ? Math.min(fewestWhileFull, records.size()) : records.size();
         if (!isEnabled() || evictable() <= capacity() * 7 / 8 || now.nanos() < nextEvictionNanos) {
             return;
         }
@@ -94,6 +115,10 @@ final class ParkingPolicy {
 
     /** Adds records that were scanned for the first time, in offset order. */
     void addScanned(List<ShareRecord> scanned) {
+        if (isFull()) {
+            scanned.forEach(records::add);
+            return;
+        }
         List<ShareRecord> parked = new ArrayList<>();
         Set<Long> parkedKeys = new LinkedHashSet<>();
         for (ShareRecord record : scanned) {

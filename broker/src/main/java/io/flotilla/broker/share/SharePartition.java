@@ -77,6 +77,7 @@ public final class SharePartition {
     private long writtenNext;
 
     private boolean rescannedLast;
+    private boolean overdrawn;
 
     /**
      * A page whose parked records are needed.
@@ -163,6 +164,16 @@ public final class SharePartition {
         parking.limit((int) Math.max(RESIDENT_MIN, Math.min(UNFINISHED_MAX, count)), parkedBytes, now);
     }
 
+    /** How much of {@link #limitMemory}'s resident bytes is taken. Unlike the heap, it counts a key for each record. */
+    public long limitBytesInUse() {
+        return (long) records.size() * recordBytes() + (long) revoked.size() * REVOKED_BYTES;
+    }
+
+    /** While the broker or the coordinator is out of memory for summaries, full ones stop all scans of new records. */
+    public void setOverdrawn(boolean next) {
+        overdrawn = next;
+    }
+
     private int recordBytes() {
         return UnfinishedRecords.RECORD_BYTES + (config.orderedByKey() ? UnfinishedRecords.KEY_BYTES : 0);
     }
@@ -174,7 +185,7 @@ public final class SharePartition {
 
     /** How many records to scan now. */
     public int scanLimit() {
-        return parking.isFull() ? 0 : parking.admissionLimit();
+        return overdrawn && parking.isFull() ? 0 : parking.scanLimit();
     }
 
     /**
