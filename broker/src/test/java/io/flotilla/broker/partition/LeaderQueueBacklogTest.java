@@ -3,9 +3,11 @@ package io.flotilla.broker.partition;
 import static io.flotilla.broker.metadata.Cluster.ORDERS_0;
 import static io.flotilla.broker.partition.PartitionFixture.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.group.EventTime;
 import io.flotilla.broker.group.GroupQuota;
+import io.flotilla.broker.log.TransactionalBatches;
 import io.flotilla.broker.log.segment.LogReaders;
 import io.flotilla.broker.metadata.Cluster;
 import io.flotilla.broker.metadata.SimulatedLoop;
@@ -211,6 +213,53 @@ class LeaderQueueBacklogTest {
 
         image = image.withFeatureLevel(FeatureRange.QUEUES);
         assertThat(offsets(receive(GROUP, 1))).containsExactly(20_000L);
+    }
+
+    @Test
+    void blockedKeyMayUseTheFreeMemoryBeforeTheFeatureLevelIsRaised() {
+        image = image.withFeatureLevel(FeatureRange.QUEUES - 1);
+        configure(Map.of("share.ordering", "key"));
+        produce(19_000, "a", 0);
+        produce(1, "b", 0);
+        receive(GROUP, 1);
+
+        assertThat(offsets(receive(GROUP, 9))).containsExactly(19_000L);
+        assertThat(peakBytes).isLessThanOrEqualTo(quota.limitBytes());
+    }
+
+    @Test
+    void summariesOfAnotherGroupHoldUpNoReadyRecord() {
+        var configs = Map.of("share.ordering", "key", "share.delivery.delay.ms", "0");
+        configure(configs);
+        image = Cluster.change(image, new MetadataRecord.GroupConfigsSet("other", configs))
+                .after();
+        for (int first = 0; first < 32_000; first += 50) {
+            var batch = new RecordBatchBuilder(Codec.NONE, 0);
+            for (int key = first; key < first + 50; key++) {
+                batch.add(loop.wallMs() + HOUR_MS, Integer.toString(key).getBytes(StandardCharsets.UTF_8), null);
+            }
+            leader.produce(Acks.ALL, batch.build()).get();
+        }
+        assertThat(await(request(GROUP, 1)).locked()).isNull();
+        assertThat(await(request("other", 1)).locked()).isNull();
+        produce(1, "a", 0);
+
+        assertThat(offsets(receive(GROUP, 9))).containsExactly(32_000L);
+        assertThat(peakBytes).isLessThanOrEqualTo(quota.limitBytes());
+    }
+
+    @Test
+    void purgeFailsAtATransactionThatStaysOpen() {
+        produce(2, "a", 0);
+        leader.produceTransactional(TransactionalBatches.data(5, 0, 0, "k=open"));
+        leader.transactions.enlists.remove().callback().onResult(1L);
+        leader.settle();
+        produce(3, "a", 0);
+
+        assertThatThrownBy(this::purge).hasMessageContaining("removed 2 records, but an open transaction at offset 2");
+
+        leader.writeMarker(TransactionalBatches.marker(5, 0, true));
+        assertThat(purge()).isEqualTo(4);
     }
 
     private void configure(Map<String, String> configs) {
