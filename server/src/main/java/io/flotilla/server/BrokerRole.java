@@ -165,12 +165,12 @@ final class BrokerRole implements AutoCloseable {
                         broker.engine.moves()::doWork, MOVE_TICK_MS, MOVE_TICK_MS, TimeUnit.MILLISECONDS);
         long intervalMs = config.storage().logs().checkIntervalMs();
         var retention = threads.single("log-retention");
-        var unused = retention.scheduleWithFixedDelay(
+        var unusedPoll = retention.scheduleWithFixedDelay(
                 broker::pollShareRetention,
                 RetentionPoller.INTERVAL_MS,
                 RetentionPoller.INTERVAL_MS,
                 TimeUnit.MILLISECONDS);
-        retention.scheduleWithFixedDelay(
+        var unusedDeletion = retention.scheduleWithFixedDelay(
                 () -> base.registry.all().forEach(Partition::deleteOldSegments),
                 Math.min(intervalMs, FIRST_RETENTION_MS),
                 intervalMs,

@@ -104,6 +104,7 @@ public final class QueuesCommand implements Callable<Integer> {
     private boolean failed;
 
     @Override
+    @SuppressWarnings("try") // Progress prints until it is closed
     public Integer call() throws Exception {
         checkUsage();
         RowsReport report;
