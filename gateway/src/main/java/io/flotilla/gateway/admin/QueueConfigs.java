@@ -18,9 +18,10 @@ final class QueueConfigs {
 
     private static final String OPT_IN = TopicConfigKey.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE.key();
     private static final String RETAINED_FOR = TopicConfigKey.RETENTION_SHARE_GROUPS.key();
-    /** Another value would lose jobs. */
+    /** Another value would lose jobs, or never free their space. */
     private static final Set<String> FIXED = Set.of(
             DEAD_LETTER_TOPIC,
+            TopicConfigKey.CLEANUP_POLICY.key(),
             GroupConfigKey.ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE.key(),
             GroupConfigKey.SHARE_AUTO_OFFSET_RESET.key());
 

@@ -119,9 +119,10 @@ final class QueueRedrive {
                 .thenComposeAsync(
                         batch -> {
                             response.setDone(batch.isEmpty());
-                            return batch.isEmpty()
+                            List<ReceivedRecord> own = refuseForeign(batch);
+                            return own.isEmpty()
                                     ? QueueCall.done()
-                                    : move(batch, mover.until(nowNanos() + PUBLISH_TIMEOUT_NANOS));
+                                    : move(own, mover.until(nowNanos() + PUBLISH_TIMEOUT_NANOS));
                         },
                         call.loop())
                 .thenComposeAsync(moved -> moveBatches(), call.loop());
@@ -206,6 +207,38 @@ final class QueueRedrive {
                         call.loop());
     }
 
+    /** Returns the other letters, including those without an origin, which a producer wrote. */
+    private List<ReceivedRecord> refuseForeign(List<ReceivedRecord> batch) {
+        List<ReceivedRecord> own = new ArrayList<>();
+        for (ReceivedRecord letter : batch) {
+            if (letter.getRecord().getHeadersList().stream().anyMatch(this::namesAnotherOrigin)) {
+                refuse(
+                        letter,
+                        ErrorCode.INVALID_RECORD,
+                        "it comes from another group or topic; use flotilla share-groups --redrive, or purge it");
+            } else {
+                own.add(letter);
+            }
+        }
+        return own;
+    }
+
+    private boolean namesAnotherOrigin(Header header) {
+        return (header.getKey().equals(DeadLetterHeaders.GROUP)
+                        || header.getKey().equals(DeadLetterHeaders.TOPIC))
+                && !header.getValue().toStringUtf8().equals(jobs.name());
+    }
+
+    private void refuse(ReceivedRecord letter, ErrorCode code, String reason) {
+        kept.add(letter.getReceipt());
+        if (firstRefusal == null) {
+            firstRefusal = QueueCall.error(
+                    code,
+                    "the dead letter at offset " + letter.getRecord().getOffset() + " stays in '" + letters.name()
+                            + "', because " + reason);
+        }
+    }
+
     private CompletableFuture<Void> move(List<ReceivedRecord> batch, CallContext caller) {
         List<PublishRecord> records =
                 batch.stream().map(letter -> job(letter.getRecord()).build()).toList();
@@ -230,14 +263,11 @@ final class QueueRedrive {
                                 },
                                 call.loop())
                         .thenCompose(moved -> move(rest, caller));
-            } else if (firstRefusal == null) {
-                firstRefusal = QueueCall.error(
-                        code,
-                        "the dead letter at offset " + batch.get(0).getRecord().getOffset() + " stays in '"
-                                + letters.name() + "', because the queue refuses it: "
-                                + published.getError().getMessage());
             }
-            kept.add(batch.get(0).getReceipt());
+            refuse(
+                    batch.get(0),
+                    code,
+                    "the queue refuses it: " + published.getError().getMessage());
             return QueueCall.done();
         }
         List<String> stored = new ArrayList<>();

@@ -92,6 +92,7 @@ public final class AdminApi {
     private final Authorizer authorizer;
     private final SecurityApi security;
     private final DeadLetterConfigs deadLetters;
+    private final RetainingGroupChecks retainingGroups;
 
     /** @param shareTopics finds the topics that a share group has read */
     public AdminApi(
@@ -105,6 +106,7 @@ public final class AdminApi {
             Function<String, CompletableFuture<Set<String>>> shareTopics,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.deadLetters = new DeadLetterConfigs(authorizer, image, shareTopics);
+        this.retainingGroups = new RetainingGroupChecks(authorizer, image);
         this.operations = new AdminOperations(controller, revisions, peers, image, configs, clock, shareCoordinator);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
@@ -117,9 +119,7 @@ public final class AdminApi {
     public CompletableFuture<CreateTopicsResponse> createTopics(CreateTopicsRequest request, CallContext caller) {
         var items = new AuthorizedItems<>(
                 request.getTopicsList(),
-                topic -> authorizer.allows(caller, CREATE, Resource.CLUSTER)
-                        ? Optional.empty()
-                        : authorizer.check(caller, CREATE, Resource.topic(topic.getName())));
+                topic -> checkCreation(topic.getName(), caller).or(() -> retainingGroups.check(topic, caller)));
         CompletableFuture<CreateTopicsResponse> allowed =
                 items.run(CreateTopicsResponse.getDefaultInstance(), entries -> {
                     var reduced = request.toBuilder()
@@ -222,11 +222,12 @@ public final class AdminApi {
     }
 
     private CompletableFuture<AlterConfigsResponse> alterConfigs(
-            AlterConfigsRequest request, Map<String, Set<String>> sources, CallContext caller) {
+            AlterConfigsRequest request, Map<String, Optional<Set<String>>> sources, CallContext caller) {
         var items = new AuthorizedItems<>(
                 request.getAlterationsList(),
                 entry -> authorizer
                         .check(caller, ALTER_CONFIGS, owner(entry.getResource()))
+                        .or(() -> retainingGroups.check(entry, caller))
                         .or(() -> deadLetters.check(entry, sources, caller)));
         CompletableFuture<AlterConfigsResponse> allowed =
                 items.run(AlterConfigsResponse.getDefaultInstance(), entries -> {
@@ -360,6 +361,12 @@ public final class AdminApi {
     public CompletableFuture<DescribeFeaturesResponse> describeFeatures(
             DescribeFeaturesRequest request, CallContext caller) {
         return operations.describeFeatures(request, caller);
+    }
+
+    private Optional<FlotillaError> checkCreation(String topic, CallContext caller) {
+        return authorizer.allows(caller, CREATE, Resource.CLUSTER)
+                ? Optional.empty()
+                : authorizer.check(caller, CREATE, Resource.topic(topic));
     }
 
     private Optional<FlotillaError> checkDeletion(TopicToDelete topic, CallContext caller) {

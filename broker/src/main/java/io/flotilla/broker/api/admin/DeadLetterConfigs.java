@@ -1,5 +1,6 @@
 package io.flotilla.broker.api.admin;
 
+import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.security.Authorizer;
 import io.flotilla.broker.security.DeadLetterPolicy;
@@ -14,6 +15,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigChange;
@@ -29,7 +31,7 @@ import java.util.stream.Collectors;
 
 /**
  * Checks changes of the group configs that decide which records move to a dead-letter topic, and records their
- * principal. The checks only give an early error: {@link DeadLetterPolicy} decides on each write. Thread-safe.
+ * principal. {@link DeadLetterPolicy} checks that principal again on each write. Thread-safe.
  *
  * @param shareTopics finds the topics that a share group has read
  */
@@ -45,8 +47,8 @@ record DeadLetterConfigs(
             GroupConfigKey.SHARE_RECORD_TTL_MS.key(),
             GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT.key());
 
-    /** The topics of the groups that need a check. A group has none if it is new, or its coordinator is unavailable. */
-    CompletableFuture<Map<String, Set<String>>> sources(AlterConfigsRequest request, CallContext caller) {
+    /** The topics of the first groups that need a check. They are unknown if the coordinator is unavailable. */
+    CompletableFuture<Map<String, Optional<Set<String>>>> sources(AlterConfigsRequest request, CallContext caller) {
         return CompletableFutures.allAsList(request.getAlterationsList().stream()
                         .filter(alteration ->
                                 movesRecords(alteration) && !target(alteration).isEmpty())
@@ -57,13 +59,20 @@ record DeadLetterConfigs(
                         .limit(LOOKUPS_MAX)
                         .map(group -> shareTopics
                                 .apply(group)
-                                .exceptionally(failure -> Set.of())
+                                .thenApply(Optional::of)
+                                .exceptionally(
+                                        failure -> isNewGroup(failure) ? Optional.of(Set.of()) : Optional.empty())
                                 .thenApply(topics -> Map.entry(group, topics)))
                         .toList())
                 .thenApply(found -> found.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
     }
 
-    Optional<FlotillaError> check(ConfigAlteration alteration, Map<String, Set<String>> sources, CallContext caller) {
+    private static boolean isNewGroup(Throwable failure) {
+        return StatusErrors.ofFailure(CallbackFuture.cause(failure)).code() == ErrorCode.GROUP_ID_NOT_FOUND;
+    }
+
+    Optional<FlotillaError> check(
+            ConfigAlteration alteration, Map<String, Optional<Set<String>>> sources, CallContext caller) {
         String target = movesRecords(alteration) ? target(alteration) : "";
         if (target.isEmpty()) {
             return Optional.empty();
@@ -71,12 +80,14 @@ record DeadLetterConfigs(
         MetadataImage metadata = image.get();
         String group = alteration.getResource().getName();
         var policy = new DeadLetterPolicy(authorizer, metadata, group);
-        Set<String> topics = new TreeSet<>(sources.getOrDefault(group, Set.of()));
+        Set<String> topics =
+                new TreeSet<>(sources.getOrDefault(group, Optional.empty()).orElse(Set.of()));
         if (policy.needsWholeCopies(group)) { // a queue, which may not have been read yet
             topics.add(group);
         }
         return authorizer
                 .check(caller, AclOperation.WRITE, Resource.topic(target))
+                .or(() -> checkLookup(alteration, sources, caller))
                 .or(() -> topics.stream()
                         .flatMap(name -> metadata.topics().named(name).stream())
                         .flatMap(topic -> checkRead(topic, caller).stream())
@@ -84,6 +95,35 @@ record DeadLetterConfigs(
                 .or(() -> newTarget(alteration)
                         .flatMap(name -> policy.defect(name, topics))
                         .map(defect -> FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, defect)));
+    }
+
+    private Optional<FlotillaError> checkLookup(
+            ConfigAlteration alteration, Map<String, Optional<Set<String>>> sources, CallContext caller) {
+        String group = alteration.getResource().getName();
+        if (authorizer.isUnrestricted(caller.principal())
+                || GroupConfigKey.validateGroup(group).isPresent()) {
+            return Optional.empty();
+        }
+        if (!sources.containsKey(group) && sources.size() == LOOKUPS_MAX) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.INVALID_REQUEST,
+                    "a request may change the dead letters of at most " + LOOKUPS_MAX + " groups; send group '" + group
+                            + "' in another"));
+        }
+        // No write checks a caller that does not become the principal.
+        if (sources.getOrDefault(group, Optional.empty()).isEmpty() && keepsPrincipal(alteration)) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                    "the coordinator of group '" + group + "' has not listed its topics for the ACL check; retry"));
+        }
+        return Optional.empty();
+    }
+
+    /** A change of the TTL, for example, does not approve the topic that another user chose. */
+    private boolean keepsPrincipal(ConfigAlteration alteration) {
+        return newTarget(alteration).isEmpty()
+                && DeadLetterPrincipal.of(image.get(), alteration.getResource().getName())
+                        .isPresent();
     }
 
     private Optional<FlotillaError> checkRead(TopicImage topic, CallContext caller) {
@@ -97,7 +137,9 @@ record DeadLetterConfigs(
         alteration.getChangesList().stream()
                 .filter(change -> !change.getKey().equals(DeadLetterPrincipal.KEY))
                 .forEach(result::addChanges);
-        if (movesRecords(alteration) && image.get().featureLevel() >= FeatureRange.QUEUES) {
+        if (movesRecords(alteration)
+                && !keepsPrincipal(alteration)
+                && image.get().featureLevel() >= FeatureRange.QUEUES) {
             ConfigChange.Builder change = result.addChangesBuilder().setKey(DeadLetterPrincipal.KEY);
             // Recording an anonymous caller would stop the group's dead letters once ACLs are enabled.
             if (authorizer.isEnabled()) {

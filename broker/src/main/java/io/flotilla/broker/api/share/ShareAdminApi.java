@@ -341,7 +341,8 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
                             ErrorCode.POLICY_VIOLATION,
                             "share group '" + group + "' cannot be reset or deleted while it is in the"
                                     + " retention.share.groups of " + named + "; purge or delete a queue with flotilla"
-                                    + " queues, replay with another group, or remove the group from that config")
+                                    + " queues, replay with another group, or remove the group from that config"
+                                    + " and set retention.ms, which then deletes unfinished records too")
                     .exception();
         }
     }

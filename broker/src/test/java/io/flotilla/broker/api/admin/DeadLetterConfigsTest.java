@@ -7,6 +7,8 @@ import io.flotilla.broker.security.DeadLetterPolicy;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.Replay;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.DeadLetterPrincipal;
@@ -78,6 +80,57 @@ class DeadLetterConfigsTest {
     }
 
     @Test
+    void onlySettingTheTopicReplacesThePrincipal() {
+        allow(AclOperation.WRITE, Resource.topic("failed"), true);
+        allow(AclOperation.READ, Resource.topic("jobs"), true);
+        alter("alice", TOPIC_NAME, "failed");
+
+        assertThat(alter("admin", "share.record.ttl.ms", "-1")).isEmpty();
+        assertThat(problem("later")).contains("User:alice");
+    }
+
+    @Test
+    void changeUnderAnotherPrincipalNeedsTheCoordinator() {
+        allow(AclOperation.WRITE, Resource.topic("failed"), true);
+        failLookups(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+        assertThat(alter("alice", TOPIC_NAME, "failed")).isEmpty();
+        assertThat(alter("admin", TOPIC_NAME, "failed")).isEmpty();
+        assertThat(alter("alice", "share.record.ttl.ms", "0")).contains("coordinator");
+
+        failLookups(ErrorCode.GROUP_ID_NOT_FOUND);
+        assertThat(alter("alice", "share.record.ttl.ms", "0")).isEmpty();
+    }
+
+    private void failLookups(ErrorCode code) {
+        configs = new DeadLetterConfigs(
+                authorizer,
+                () -> image,
+                group -> CompletableFuture.failedFuture(
+                        FlotillaError.notApplied(code, "").exception()));
+    }
+
+    @Test
+    void groupBeyondTheLookupLimitIsRefusedIfAclsApply() {
+        allow(AclOperation.ALTER_CONFIGS, Resource.group("*"), true);
+        allow(AclOperation.WRITE, Resource.topic("failed"), true);
+        var request = AlterConfigsRequest.newBuilder();
+        for (int i = 0; i <= 100; i++) {
+            var alteration = request.addAlterationsBuilder();
+            alteration
+                    .getResourceBuilder()
+                    .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP)
+                    .setName("g" + i);
+            alteration.addChangesBuilder().setKey(TOPIC_NAME).setValue("failed");
+        }
+        var sources = configs.sources(request.build(), caller("alice")).join();
+
+        assertThat(configs.check(request.getAlterations(100), sources, caller("alice")))
+                .hasValueSatisfying(error -> assertThat(error.message()).contains("at most 100"));
+        assertThat(configs.check(request.getAlterations(100), sources, caller("admin")))
+                .isEmpty();
+    }
+
+    @Test
     void groupThatWasConfiguredWithoutAclsKeepsWorking() {
         configs = configs(Authorizer.DISABLED);
 
@@ -109,9 +162,13 @@ class DeadLetterConfigsTest {
         return new DeadLetterConfigs(acls, () -> image, group -> CompletableFuture.completedFuture(Set.of("jobs")));
     }
 
+    private static CallContext caller(String user) {
+        return new CallContext(Acl.USER + user, "", HOST, "client", Long.MAX_VALUE, "");
+    }
+
     /** Returns the error, or an empty string. */
     private String alter(String user, String key, String value) {
-        var caller = new CallContext(Acl.USER + user, "", HOST, "client", Long.MAX_VALUE, "");
+        var caller = caller(user);
         var request = AlterConfigsRequest.newBuilder();
         var alteration = request.addAlterationsBuilder();
         alteration

@@ -115,7 +115,6 @@ class QueueTest {
         Map.of(
                         "group id has 0 bytes", queue.request().clearGroup(),
                         "group id has 1025 bytes", queue.request().setGroup("g".repeat(1_025)),
-                        "max_records is -2; use 0 to 1000", queue.request().setMaxRecords(-2),
                         "topics is 17; use 1 to 16", queue.request().addAllTopics(Collections.nCopies(16, "strict")),
                         "max_records is -1; use 0 to 1000", queue.request().setMaxRecords(-1),
                         "max_records is 1001; use 0 to 1000", queue.request().setMaxRecords(1_001),

@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
+import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
@@ -261,7 +262,7 @@ class DeadLetterTest {
         try (var queue = new StubQueue(CLUSTER, "revoked")) {
             queue.createDeadLetterTopic(Map.of(OPT_IN, "true"));
             queue.publish("a");
-            whileDenied(AclOperation.WRITE, "revoked-dead", () -> {
+            whileDenied(AclOperation.WRITE, Resource.topic("revoked-dead"), () -> {
                 assertThat(setDeadLetterTopic("another", "revoked-dead")).contains("TOPIC_AUTHORIZATION_FAILED");
                 queue.finish(1, ACKNOWLEDGE_TYPE_REJECT);
                 Await.until(
@@ -281,13 +282,29 @@ class DeadLetterTest {
             queue.receive("secret");
             whileDenied(
                     AclOperation.READ,
-                    "secret",
+                    Resource.topic("secret"),
                     () -> assertThat(setDeadLetterTopic("secret", "mine")).contains("TOPIC_AUTHORIZATION_FAILED"));
         }
     }
 
-    private static void whileDenied(AclOperation operation, String topic, Runnable checks) {
-        var pattern = new ResourcePattern(Resource.Type.TOPIC, false, topic);
+    @Test
+    void retainingATopicForAGroupNeedsReadOnIt() {
+        String key = "retention.share.groups";
+        CLUSTER.createTopic(new NewTopic("ledger", 1, 1, Map.of(key, "payments"), Map.of()));
+        CLUSTER.createTopic(new NewTopic("notes", 1, 1));
+        whileDenied(AclOperation.READ, Resource.group("payments"), () -> {
+            var topic = new NewTopic("drafts", 1, 1, Map.of(key, "payments"), Map.of());
+            assertThatThrownBy(() ->
+                            CLUSTER.admin().createTopics(List.of(topic)).get(0).orThrow())
+                    .hasMessageContaining("READ on group 'payments'");
+            assertThat(set(ConfigResource.topic("notes"), key, "editors, payments"))
+                    .contains("GROUP_AUTHORIZATION_FAILED");
+            setTopicConfig("ledger", key, "editors,payments");
+        });
+    }
+
+    private static void whileDenied(AclOperation operation, Resource resource, Runnable checks) {
+        var pattern = new ResourcePattern(resource.type(), false, resource.name());
         var denial = new Acl(pattern, Acl.ANY_USER, Acl.ANY_HOST, operation, false);
         var security = CLUSTER.admin().security();
         security.createAcls(List.of(denial, new Acl(pattern, Acl.ANY_USER, Acl.ANY_HOST, AclOperation.ALL, true)));

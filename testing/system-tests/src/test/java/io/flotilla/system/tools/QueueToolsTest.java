@@ -17,6 +17,7 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.QueueAdmin;
 import io.flotilla.client.QueueDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResult;
 import io.flotilla.proto.v1.AcknowledgeType;
@@ -115,6 +116,7 @@ class QueueToolsTest {
         "1, --create --queue bad --config retention.mss=1, retention.mss",
         "1, --create --queue bad --config share.auto.offset.reset=latest, omit that config",
         "1, --create --queue bad --config retention.share.groups=other, must include",
+        "1, --create --queue bad --config cleanup.policy=compact, needs cleanup.policy=delete",
         "1, --create --queue bad --replication-factor 9, INVALID_REPLICATION_FACTOR",
         "1, --create --queue bad.dlq, names a dead-letter topic",
         "1, --describe --queue bad, there is no queue",
@@ -262,6 +264,45 @@ class QueueToolsTest {
 
         run(0, "--alter --queue mixed --delete-config max.message.bytes");
         Awaitility.await().atMost(TIMEOUT).ignoreExceptions().until(() -> queues.redriveQueue("mixed") == 1);
+    }
+
+    @Test
+    void lettersOfAnotherGroupOrTopicStay() {
+        queues.createQueue("own", 1, 1, Map.of());
+        publish("own.dlq", Stream.of(letter("audit", "own"), letter("own", "own"), letter("own", "orders")));
+
+        assertThat(run(1, "--redrive --queue own")).contains("offset 0", "another group or topic");
+        assertThat(run(1, "--redrive --queue own")).contains("another group or topic");
+        assertThat(StubQueue.describe(receive("own"))).containsExactly("own/own#1");
+        assertThat(queues.describeQueue("own").deadLetters()).hasValue(2);
+    }
+
+    private static PublishRecord.Builder letter(String group, String topic) {
+        PublishRecord.Builder letter = record(group + "/" + topic);
+        letter.addHeadersBuilder().setKey(DeadLetterHeaders.GROUP).setValue(ByteString.copyFromUtf8(group));
+        letter.addHeadersBuilder().setKey(DeadLetterHeaders.TOPIC).setValue(ByteString.copyFromUtf8(topic));
+        return letter;
+    }
+
+    @Test
+    void queueLosesItsGroupOnlyTogetherWithANewRetention() {
+        queues.createQueue("undone", 1, 1, Map.of());
+        var removal = ConfigChange.delete("retention.share.groups");
+        for (String topic : List.of("undone", "undone.dlq")) {
+            assertThatThrownBy(() -> alterTopic(topic, removal, ConfigChange.delete("retention.ms")))
+                    .hasMessageContaining("set retention.ms");
+            assertThatThrownBy(() -> alterTopic(topic, ConfigChange.set("retention.share.groups", "other")))
+                    .hasMessageContaining("set retention.ms");
+            alterTopic(topic, ConfigChange.set("retention.share.groups", "other, " + topic));
+            alterTopic(topic, removal, ConfigChange.set("retention.ms", "-1"));
+        }
+        assertThat(queues.listQueues()).doesNotContain("undone");
+    }
+
+    private void alterTopic(String topic, ConfigChange... changes) {
+        admin.alterConfigs(Map.of(ConfigResource.topic(topic), List.of(changes)))
+                .get(0)
+                .orThrow();
     }
 
     @Test
