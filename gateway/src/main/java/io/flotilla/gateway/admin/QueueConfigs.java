@@ -18,10 +18,9 @@ final class QueueConfigs {
 
     private static final String OPT_IN = TopicConfigKey.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE.key();
     private static final String RETAINED_FOR = TopicConfigKey.RETENTION_SHARE_GROUPS.key();
-    /** Another value would lose jobs, or never free their space. */
+    /** Another value would lose jobs. */
     private static final Set<String> FIXED = Set.of(
             DEAD_LETTER_TOPIC,
-            TopicConfigKey.CLEANUP_POLICY.key(),
             GroupConfigKey.ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE.key(),
             GroupConfigKey.SHARE_AUTO_OFFSET_RESET.key());
 
@@ -54,6 +53,11 @@ final class QueueConfigs {
                             ErrorCode.INVALID_CONFIG,
                             "queue '" + queue + "' needs " + key + "="
                                     + defaults(queue).get(key) + "; omit that config")
+                    .exception();
+        } else if (key.equals(TopicConfigKey.CLEANUP_POLICY.key()) && !value.contains("delete")) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.INVALID_CONFIG,
+                            "queue '" + queue + "' needs " + key + "=delete or compact,delete to free its space")
                     .exception();
         } else if (key.equals(RETAINED_FOR)
                 && !Queues.retainingGroups(Map.of(key, value)).contains(queue)) {

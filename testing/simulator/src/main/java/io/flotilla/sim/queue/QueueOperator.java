@@ -69,7 +69,7 @@ final class QueueOperator {
                 .putConfigs("min.insync.replicas", "2")
                 .putConfigs(BYTES_MAX, Integer.toString((16 << 10) << random.nextInt(2)))
                 .putConfigs("retention.ms", random.nextBoolean() ? "3000" : "-1")
-                .putConfigs("cleanup.policy", random.nextInt(3) == 0 ? "compact" : "delete")
+                .putConfigs("cleanup.policy", random.nextInt(3) == 0 ? "compact,delete" : "delete")
                 .putConfigs("min.cleanable.dirty.ratio", "0.1")
                 .build();
         client.process().every(STEP_NANOS, this::step);
