@@ -2,7 +2,10 @@ package io.flotilla.broker.log;
 
 import io.flotilla.broker.log.segment.LogView;
 import io.flotilla.broker.log.segment.SegmentExtent;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.LogSettings;
+import io.flotilla.model.image.Queues;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -90,6 +93,19 @@ public final class ShareRetention {
 
     public boolean isFull() {
         return bytesMax != Long.MAX_VALUE && log.view().sizeBytes() >= bytesMax;
+    }
+
+    /**
+     * A redrive may exceed the limit by a quarter, which frees at least a segment of the dead-letter topic. Otherwise a
+     * full queue and its full dead-letter topic would wait for each other.
+     */
+    public boolean isFullFor(CallContext caller) {
+        return isFull() && (!isRedrive(caller) || log.view().sizeBytes() - bytesMax >= bytesMax / 4);
+    }
+
+    private static boolean isRedrive(CallContext caller) {
+        return caller.listener().equals(BrokerRegistration.INTERNAL_LISTENER)
+                && caller.clientId().equals(Queues.REDRIVE_CLIENT_ID);
     }
 
     /** Whether the cleaner may remove finished records that follow an unfinished one. */

@@ -6,6 +6,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.security.AclOperation;
@@ -33,6 +34,7 @@ public final class PublishApi {
 
     private final GatewayContext context;
     private final PublishRouter router;
+    private final PublishRouter redrives;
     private final AtomicInteger sessions = new AtomicInteger();
     private volatile WidestTopic widest = new WidestTopic(TopicsImage.EMPTY, 0);
 
@@ -42,6 +44,7 @@ public final class PublishApi {
     public PublishApi(GatewayContext context) {
         this.context = context;
         this.router = new PublishRouter(context);
+        this.redrives = new PublishRouter(context, Queues.REDRIVE_CLIENT_ID);
     }
 
     /** Fails with a FlotillaException. Cancel the result to stop waiting for the controller. */
@@ -92,7 +95,7 @@ public final class PublishApi {
         try {
             PublishValidator.checkFields(request, context.image().get());
             context.topics().authorize(topic.name(), AclOperation.WRITE, caller);
-            router.routeCompressing(request, topic, caller.principal(), sessions.getAndIncrement(), pending);
+            redrives.routeCompressing(request, topic, caller.principal(), sessions.getAndIncrement(), pending);
         } catch (FlotillaException e) {
             pending.reject(e.error());
         }

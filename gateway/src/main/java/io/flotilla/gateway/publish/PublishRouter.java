@@ -26,6 +26,7 @@ final class PublishRouter {
     private static final int NETWORK_BYTES_PER_SHARD = 16 << 10;
 
     private final GatewayContext context;
+    private final String clientId;
 
     /** Per loop. Only shards with requests in flight exceed it. */
     private final long shardsMax;
@@ -34,6 +35,11 @@ final class PublishRouter {
     private final List<Map<String, PublishShard>> shards = new ArrayList<>();
 
     PublishRouter(GatewayContext context) {
+        this(context, "gateway");
+    }
+
+    PublishRouter(GatewayContext context, String clientId) {
+        this.clientId = clientId;
         this.context = context;
         this.shardsMax = context.budget().limitBytes()
                 / NETWORK_BYTES_PER_SHARD
@@ -149,7 +155,8 @@ final class PublishRouter {
         if (!shards.get(loop).containsKey(principal)) {
             makeRoom(shards.get(loop));
         }
-        return shards.get(loop).computeIfAbsent(principal, key -> new PublishShard(context, context.loop(loop), key));
+        return shards.get(loop)
+                .computeIfAbsent(principal, key -> new PublishShard(context, context.loop(loop), key, clientId));
     }
 
     private void makeRoom(Map<String, PublishShard> ofLoop) {

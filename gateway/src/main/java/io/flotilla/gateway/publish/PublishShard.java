@@ -41,12 +41,12 @@ final class PublishShard {
 
     private long lastSubmitNanos;
 
-    PublishShard(GatewayContext context, ControlLoop loop, String principal) {
+    PublishShard(GatewayContext context, ControlLoop loop, String principal, String clientId) {
         this.context = context;
         this.loop = loop;
         // Calls share produce requests, so their client ids, hosts and traces cannot be forwarded.
         CallContext caller =
-                new CallContext(principal, "gateway", "", BrokerRegistration.INTERNAL_LISTENER, Long.MAX_VALUE, "");
+                new CallContext(principal, clientId, "", BrokerRegistration.INTERNAL_LISTENER, Long.MAX_VALUE, "");
         this.streams = new LeaderStreams(context.transports().produce(caller, loop), loop, context.clock());
         this.random = context.newRandom();
     }

@@ -5,6 +5,9 @@ import java.util.Map;
 
 /** A queue is a topic that is retained for the share group of the same name. So is its dead-letter topic. */
 public final class Queues {
+    /** On the internal listener, marks a redrive's writes, which may exceed {@code partition.max.bytes}. */
+    public static final String REDRIVE_CLIENT_ID = "gateway-redrive";
+
     static final int RETAINING_GROUPS_MAX = 16;
 
     private static final String DEAD_LETTER_SUFFIX = ".dlq";

@@ -313,7 +313,7 @@ public final class LeaderReplica implements ReplicaRole {
         if (request.acks() == Acks.ALL && state.committed().belowMinIsr()) {
             return context.errors().notEnoughReplicas(state.committed());
         }
-        if (context.log().shareRetention().isFull()) {
+        if (context.log().shareRetention().isFullFor(request.context())) {
             return context.errors()
                     .full(context.log().view().sizeBytes(), context.log().shareRetention());
         }

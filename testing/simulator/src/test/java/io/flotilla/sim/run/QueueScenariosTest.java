@@ -113,6 +113,17 @@ class QueueScenariosTest {
     }
 
     @Test
+    void redriveUsesTheReserveOfAFullQueue() {
+        queue.create();
+        reject(job("a"));
+        queue.publish(job("b".repeat(10_000)));
+        queue.configureTopic(QUEUE, "partition.max.bytes", "10000");
+
+        assertThat(queue.errorOf(getRedriveQueueMethod(), redrive())).isEmpty();
+        assertCounts(2, 0);
+    }
+
+    @Test
     void redrivenJobIsNotDelayedAgain() {
         queue.create();
         reject(job("a").setDelayMs(8_000));
