@@ -16,7 +16,6 @@ import io.flotilla.sim.rpc.BrokerCalls;
 import io.flotilla.sim.rpc.StubClient;
 import io.flotilla.sim.world.Trace;
 import io.flotilla.sim.world.World;
-import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -90,17 +89,26 @@ final class QueueOperator {
     private void step() {
         List<PartitionId> partitions = checker.logs.partitions(TopicPlan.QUEUE);
         if (partitions.isEmpty()) {
-            send(QueuesServiceGrpc.getCreateQueueMethod(), creation, response -> {});
+            send(
+                    "CreateQueue",
+                    calls.rpc(Optional.empty(), QueuesServiceGrpc.getCreateQueueMethod(), creation),
+                    response -> {});
         } else if (!partitions.equals(created)) { // a fault may have changed min.insync.replicas
             var repeated =
                     creation.toBuilder().removeConfigs("min.insync.replicas").build();
-            send(QueuesServiceGrpc.getCreateQueueMethod(), repeated, response -> created = partitions);
+            send(
+                    "CreateQueue",
+                    calls.rpc(Optional.empty(), QueuesServiceGrpc.getCreateQueueMethod(), repeated),
+                    response -> created = partitions);
         } else if (phase == Phase.FAULTS) {
             disturb(client.random().nextInt(80));
         } else if (phase == Phase.COUNTING) {
             var request =
                     DescribeQueueRequest.newBuilder().setName(TopicPlan.QUEUE).build();
-            send(QueuesServiceGrpc.getDescribeQueueMethod(), request, counts.onDescribing());
+            send(
+                    "DescribeQueue",
+                    calls.rpc(Optional.empty(), QueuesServiceGrpc.getDescribeQueueMethod(), request),
+                    counts.onDescribing());
         } else if (phase == Phase.DRAINING) {
             redrive();
         }
@@ -116,7 +124,10 @@ final class QueueOperator {
                     .setName(TopicPlan.QUEUE)
                     .setDeadLetters(letters)
                     .build();
-            send(QueuesServiceGrpc.getPurgeQueueMethod(), request, response -> {});
+            send(
+                    "PurgeQueue",
+                    calls.rpc(Optional.empty(), QueuesServiceGrpc.getPurgeQueueMethod(), request),
+                    response -> {});
         } else if (client.process().clock().nanos() >= deletionNanos && operator.delete(TopicPlan.QUEUE)) {
             deletionNanos = Long.MAX_VALUE;
             checker.count("deletions of the topic");
@@ -125,7 +136,10 @@ final class QueueOperator {
 
     private void redrive() {
         var request = RedriveQueueRequest.newBuilder().setName(TopicPlan.QUEUE).build();
-        send(QueuesServiceGrpc.getRedriveQueueMethod(), request, response -> {});
+        send(
+                "RedriveQueue",
+                calls.rpc(Optional.empty(), QueuesServiceGrpc.getRedriveQueueMethod(), request),
+                response -> {});
     }
 
     /** A queue stays full behind the stuck worker, or while its failed jobs wait for a full dead-letter topic. */
@@ -134,14 +148,17 @@ final class QueueOperator {
                 .setName(TopicPlan.QUEUE)
                 .addChanges(ConfigChange.newBuilder().setKey(BYTES_MAX))
                 .build();
-        send(QueuesServiceGrpc.getAlterQueueMethod(), request, response -> {});
+        send(
+                "AlterQueue",
+                calls.rpc(Optional.empty(), QueuesServiceGrpc.getAlterQueueMethod(), request),
+                response -> {});
     }
 
-    private <Q, R> void send(MethodDescriptor<Q, R> method, Q request, Consumer<R> onResponse) {
+    private <R> void send(String method, BrokerCalls.Call<R> call, Consumer<R> onResponse) {
         Trace trace = client.process().world().trace();
-        trace.say("queue operator", "calls %s", method.getFullMethodName());
-        calls.rpc(Optional.empty(), method, request).send(onResponse, error -> {
-            trace.say("queue operator", "%s failed: %s", method.getFullMethodName(), error);
+        trace.say("queue operator", "calls %s", method);
+        call.send(onResponse, error -> {
+            trace.say("queue operator", "%s failed: %s", method, error);
             if (phase == Phase.DRAINING && error.code() == ErrorCode.POLICY_VIOLATION) {
                 raiseLimit();
             }
