@@ -72,6 +72,9 @@ final class MutantSources {
     }
 
     private static Optional<TestSource> testIn(Path folder, Mutant mutant) {
+        if (!Files.isDirectory(folder)) {
+            return Optional.empty();
+        }
         try (Stream<Path> files = Files.walk(folder)) {
             return files.filter(file -> file.endsWith(mutant.testClass() + ".java"))
                     .filter(file -> read(file).contains("void " + mutant.testMethod() + "("))
