@@ -20,7 +20,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -110,8 +109,9 @@ class QueueCountsTest {
                     queue.receive(queue.request().setMaxRecords(1).setWaitMs(QueueClient.WAIT_MS)));
             queue.publish("b-unscanned");
             queue.publish("c-unscanned", "b", "c");
-            long laterMs = System.currentTimeMillis() + 60_000; // rolls the segment
-            queue.publish(Stream.of(QueueClient.record("d").setTimestampMs(laterMs)));
+            long rollMs = System.currentTimeMillis() + 100;
+            Await.until("segment.ms has passed", TIMEOUT, () -> System.currentTimeMillis() > rollMs);
+            queue.publish("d");
             Await.until("compaction", TIMEOUT, () -> values(queue).equals(List.of("a", "b", "c", "d")));
 
             Await.until("an empty queue", TIMEOUT, () -> {
