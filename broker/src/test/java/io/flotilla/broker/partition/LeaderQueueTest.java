@@ -86,7 +86,8 @@ class LeaderQueueTest {
 
     @Test
     void deferrableAcceptIsStoredWithTheNextUrgentChangeOrAfterTheLinger() {
-        for (Runnable trigger : List.<Runnable>of(() -> startOffset().join(), () -> loop.pass(50))) {
+        for (Runnable trigger :
+                List.<Runnable>of(() -> assertThat(startOffset()).isDone(), () -> loop.pass(50))) {
             produce();
             Acquisition lock = locked(receive());
             var ack = new LockAck(lock.records().get(0).offset(), lock.lockId(), LockAction.ACCEPT);

@@ -19,6 +19,7 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.proto.v1.AlterConfigsRequest;
+import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigResourceType;
 import java.util.List;
 import java.util.Map;
@@ -128,6 +129,24 @@ class DeadLetterConfigsTest {
                 .hasValueSatisfying(error -> assertThat(error.message()).contains("at most 100"));
         assertThat(configs.check(request.getAlterations(100), sources, caller("admin")))
                 .isEmpty();
+    }
+
+    @Test
+    void topicIsRetainedOnlyForReadableGroupsAndAQueueKeepsItsOwn() {
+        topic("queue", "retention.share.groups", "queue");
+        var checks = new RetainingGroupChecks(authorizer, () -> image);
+        var alteration = ConfigAlteration.newBuilder();
+        alteration
+                .getResourceBuilder()
+                .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC)
+                .setName("queue");
+        var change = alteration.addChangesBuilder().setKey("retention.share.groups");
+
+        change.setValue("queue,audit");
+        assertThat(checks.check(alteration.build(), caller("alice"))).isPresent();
+        assertThat(checks.check(alteration.build(), caller("admin"))).isEmpty();
+        change.setValue("audit");
+        assertThat(checks.check(alteration.build(), caller("admin"))).isPresent();
     }
 
     @Test

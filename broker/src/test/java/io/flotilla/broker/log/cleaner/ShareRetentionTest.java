@@ -14,11 +14,14 @@ import io.flotilla.broker.log.ShareRetention.Progress;
 import io.flotilla.broker.log.directory.DirectorySettings;
 import io.flotilla.broker.log.directory.LogDirectory;
 import io.flotilla.broker.metadata.SimulatedLoop;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.LogSettings;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
@@ -92,6 +95,20 @@ class ShareRetentionTest {
         finishAllBut(List.of());
 
         assertThat(log.shareRetention().finished().end()).isEqualTo(10);
+    }
+
+    @Test
+    void onlyABrokersRedriveMayExceedTheLimit() {
+        append(10, 0);
+        configure("partition.max.bytes", Long.toString(log.view().sizeBytes()));
+        String id = Queues.REDRIVE_CLIENT_ID;
+
+        assertThat(log.shareRetention()
+                        .isFullFor(new CallContext(
+                                "User:alice", id, "", BrokerRegistration.INTERNAL_LISTENER, Long.MAX_VALUE, "")))
+                .isFalse();
+        assertThat(log.shareRetention().isFullFor(new CallContext("User:alice", id, "", "CLIENT", Long.MAX_VALUE, "")))
+                .isTrue();
     }
 
     @Test

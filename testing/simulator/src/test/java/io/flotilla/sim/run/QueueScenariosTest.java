@@ -23,11 +23,16 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.proto.v1.DeleteQueueRequest;
+import io.flotilla.proto.v1.DeleteShareGroupOffsetsRequest;
 import io.flotilla.proto.v1.DeleteShareGroupRequest;
+import io.flotilla.proto.v1.DescribeShareGroupRequest;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PurgeQueueRequest;
+import io.flotilla.proto.v1.ResetShareGroupOffsetsRequest;
 import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
+import io.flotilla.proto.v1.SharePartitionDescription;
+import io.flotilla.proto.v1.ShareStartOffset;
 import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.rpc.LateCalls;
@@ -40,6 +45,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -262,6 +268,99 @@ class QueueScenariosTest {
     }
 
     @Test
+    void offsetsOfAQueueCannotBeResetOrDeleted() {
+        queue.create();
+        var reset = ResetShareGroupOffsetsRequest.newBuilder()
+                .setGroup(QUEUE)
+                .addOffsets(ShareStartOffset.newBuilder().setTopic(QUEUE))
+                .build();
+        var deletion = DeleteShareGroupOffsetsRequest.newBuilder()
+                .setGroup(QUEUE)
+                .addTopics(QUEUE)
+                .build();
+
+        assertThat(List.of(
+                        queue.call(ShareGroupsServiceGrpc.getResetShareGroupOffsetsMethod(), reset)
+                                .getResults(0),
+                        queue.call(ShareGroupsServiceGrpc.getDeleteShareGroupOffsetsMethod(), deletion)
+                                .getResults(0)))
+                .allMatch(result -> result.getError().getCode() == ErrorCode.POLICY_VIOLATION.number());
+    }
+
+    @Test
+    void queueMustDeleteItsFinishedJobs() {
+        var compacted =
+                creation().toBuilder().putConfigs("cleanup.policy", "compact").build();
+
+        assertThat(queue.errorOf(getCreateQueueMethod(), compacted)).contains(ErrorCode.INVALID_CONFIG);
+    }
+
+    @Test
+    void retriedPurgeSparesNewerJobsAndANewQueue() {
+        queue.create();
+        queue.publish(job("old"));
+        var purge = PurgeQueueRequest.newBuilder().setName(QUEUE);
+        var first = queue.call(getPurgeQueueMethod(), purge.build());
+        purge.addAllEndOffsets(first.getEndOffsetsList()).setTopicId(first.getTopicId());
+        queue.publish(job("new"));
+        assertThat(queue.call(getPurgeQueueMethod(), purge.build()).getPurged()).isZero();
+
+        queue.call(getDeleteQueueMethod(), DELETION);
+        queue.create();
+        assertThat(queue.errorOf(getPurgeQueueMethod(), purge.build())).contains(ErrorCode.RESOURCE_NOT_FOUND);
+    }
+
+    @Test
+    void redriveLeavesTheLettersOfAnotherGroup() {
+        queue.create();
+        queue.configureGroup("other", "errors.deadletterqueue.topic.name", LETTERS);
+        queue.configureGroup("other", "share.record.ttl.ms", "0");
+        queue.publish(job("a"));
+        queue.receive("other", QUEUE);
+
+        assertThat(queue.errorOf(getRedriveQueueMethod(), redrive())).contains(ErrorCode.INVALID_RECORD);
+        assertCounts(1, 1);
+    }
+
+    @Test
+    void redriveMovesALetterThatIsLargerThanItsBatches() {
+        queue.create();
+        queue.configureTopic(QUEUE, "max.message.bytes", "2000000");
+        reject(job("a".repeat(1_100_000)));
+
+        assertThat(queue.errorOf(getRedriveQueueMethod(), redrive())).isEmpty();
+        assertCounts(1, 0);
+    }
+
+    @Test
+    void groupIsDescribedWithARetainedTopicThatItHasNotRead() {
+        queue.create();
+        createTopic("unread");
+        queue.configureTopic("unread", "retention.share.groups", QUEUE);
+
+        assertThat(sharePartitions())
+                .extracting(SharePartitionDescription::getTopic)
+                .contains("unread");
+    }
+
+    @Test
+    void compactedRecordsOfAnOrdinaryTopicCountAsLostWhetherScannedOrNot() {
+        createTopic(QUEUE);
+        var large = job("a".repeat(40_000)).setKey(ByteString.copyFromUtf8("key"));
+        queue.publish(large);
+        assertThat(queue.work(ACKNOWLEDGE_TYPE_RELEASE)).hasSize(1);
+        IntStream.range(0, 3).forEach(i -> queue.publish(large));
+        queue.configureTopic(QUEUE, "cleanup.policy", "compact");
+        queue.run(Duration.ofSeconds(15));
+
+        int accepted = IntStream.range(0, 3)
+                .map(i -> queue.work(ACKNOWLEDGE_TYPE_ACCEPT).size())
+                .sum();
+
+        assertThat(sharePartitions().get(0).getLost()).isGreaterThan(1).isEqualTo(4 - accepted);
+    }
+
+    @Test
     void retainingGroupStartsAtTheEarliestJob() {
         queue.create();
         queue.configureTopic(QUEUE, "retention.share.groups", QUEUE + ",audit");
@@ -362,6 +461,12 @@ class QueueScenariosTest {
             done.addAll(queue.work(ACKNOWLEDGE_TYPE_ACCEPT));
         }
         return done;
+    }
+
+    private List<SharePartitionDescription> sharePartitions() {
+        var request = DescribeShareGroupRequest.newBuilder().setGroup(QUEUE).build();
+        return queue.call(ShareGroupsServiceGrpc.getDescribeShareGroupMethod(), request)
+                .getPartitionsList();
     }
 
     private void assertCounts(long depth, long deadLetters) {
