@@ -8,7 +8,6 @@ import io.flotilla.bench.load.LoadClient;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
-import io.flotilla.client.QueueAdmin;
 import io.flotilla.client.QueueConsumer;
 import io.flotilla.client.QueueRecord;
 import io.flotilla.model.time.Clock;
@@ -94,14 +93,13 @@ public final class QueueLatencyCommand implements Callable<Integer> {
             cluster.start();
             Topics.create(cluster, Topics.NAME, 1); // waits for all brokers
             try (var admin = new Admin(Map.of("bootstrap.servers", cluster.bootstrap()))) {
-                QueueAdmin queues = admin.queues();
-                queues.createQueue(DELAYED, 1, nodes, Map.of());
-                queues.createQueue(BLOCKED, 1, nodes, Map.of("share.ordering", "key"));
+                admin.queues().createQueue(DELAYED, 1, nodes, Map.of());
+                admin.queues().createQueue(BLOCKED, 1, nodes, Map.of("share.ordering", "key"));
                 measure(cluster, DELAYED, "warm-up", warmUp / 2);
                 measure(cluster, BLOCKED, "warm-up", warmUp / 2);
                 var ofKey = new ProducerRecord(BLOCKED, BLOCKED_KEY, VALUE);
-                compare(cluster, queues, BLOCKED, blocked, i -> i == 0 ? ofKey.withDelay(DELAY_MAX) : ofKey);
-                compare(cluster, queues, DELAYED, delayed, i -> delayedJob());
+                compare(cluster, admin, BLOCKED, blocked, i -> i == 0 ? ofKey.withDelay(DELAY_MAX) : ofKey);
+                compare(cluster, admin, DELAYED, delayed, i -> delayedJob());
             }
             cluster.measured();
         }
@@ -114,7 +112,7 @@ public final class QueueLatencyCommand implements Callable<Integer> {
     }
 
     /** The baseline is the faster of the phases before and after the backlog, so that JIT progress hides no cost. */
-    private void compare(Cluster cluster, QueueAdmin queues, String queue, int jobs, IntFunction<ProducerRecord> job)
+    private void compare(Cluster cluster, Admin admin, String queue, int jobs, IntFunction<ProducerRecord> job)
             throws IOException {
         Phase before = measure(cluster, queue, "alone", duration);
         Map<String, String> bulk = new TreeMap<>(LoadClient.BULK);
@@ -131,7 +129,7 @@ public final class QueueLatencyCommand implements Callable<Integer> {
         for (long pid : cluster.pids()) {
             heapBytes = Math.max(heapBytes, LiveHeap.bytes(pid));
         }
-        long purged = queues.purgeQueue(queue);
+        long purged = admin.queues().purgeQueue(queue);
         if (purged != jobs) {
             throw new IOException("queue " + queue + " held " + purged + " jobs instead of " + jobs);
         }
