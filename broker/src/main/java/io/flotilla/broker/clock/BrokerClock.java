@@ -58,7 +58,7 @@ public final class BrokerClock implements Clock {
 
     private record Sample(long offsetMs, long takenAtMs) {}
 
-    private record Reading(long wallMs, long expiryMs) {}
+    private record Reading(long wallMs, long expiryMs, boolean verified) {}
 
     public BrokerClock(Clock system, Settings settings) {
         this.system = system;
@@ -82,6 +82,12 @@ public final class BrokerClock implements Clock {
     public long expiryMs() {
         long localMs = system.wallMs();
         return agree(localMs - monotonicMs(), lockFreeOffsetMs) ? localMs : check().expiryMs();
+    }
+
+    /** Whether the estimate agrees with the last trusted time, or with a majority of the known clocks. */
+    @Override
+    public boolean isWallTimeVerified() {
+        return agree(system.wallMs() - monotonicMs(), lockFreeOffsetMs) || check().verified();
     }
 
     public synchronized boolean isExpiryPaused() {
@@ -137,15 +143,19 @@ public final class BrokerClock implements Clock {
             trustedOffsetMs = offsetMs;
             lockFreeOffsetMs = offsetMs;
             heldMs = localMs;
-            return new Reading(localMs, localMs);
+            return new Reading(localMs, localMs, true);
         }
         lockFreeOffsetMs = NONE;
         long[] offsets = LongStream.concat(LongStream.of(offsetMs), peerOffsets())
                 .sorted()
                 .toArray();
         heldMs = Math.min(heldMs, nowMs + offsets[0]);
-        long estimateMs = nowMs + Math.max(offsets[offsets.length / 2], trustedOffsetMs);
-        return new Reading(estimateMs, state == State.UNVERIFIED ? 0 : heldMs);
+        long estimate = Math.max(offsets[offsets.length / 2], trustedOffsetMs);
+        long agreeing =
+                LongStream.of(offsets).filter(other -> agree(estimate, other)).count();
+        boolean verified =
+                agree(estimate, trustedOffsetMs) || (state != State.UNVERIFIED && 2 * agreeing > offsets.length);
+        return new Reading(nowMs + estimate, state == State.UNVERIFIED ? 0 : heldMs, verified);
     }
 
     private State nextState(long offsetMs, long nowMs) {

@@ -115,7 +115,11 @@ final class ValidationQueue {
             } else {
                 this.cost = NO_COST;
                 this.result = new BatchValidator.Valid(
-                        request.batches(), valid.minTimestampMs(), valid.maxTimestampMs(), valid.firstKeyless());
+                        request.batches(),
+                        valid.minTimestampMs(),
+                        valid.maxTimestampMs(),
+                        valid.firstKeyless(),
+                        valid.delayed());
             }
         }
 

@@ -75,6 +75,30 @@ class BrokerClockTest implements Clock {
     }
 
     @Test
+    void theTimeIsVerifiedOnceAMajorityAgreesOnIt() {
+        errorMs = YEAR_MS;
+        clock = start();
+        assertThat(clock.isWallTimeVerified()).as("without peers").isFalse();
+        peersAreOffBy(0);
+        assertThat(clock.isWallTimeVerified()).as("one against one").isFalse();
+
+        peersAreOffBy(0, 0);
+
+        assertThat(clock.isWallTimeVerified()).isTrue();
+        assertThat(clock.wallMs()).isEqualTo(trueMs());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {YEAR_MS, -YEAR_MS})
+    void aSingleBrokersTimeStaysVerifiedAfterAJump(long error) {
+        clock.updatePeers(Set.of(), true);
+
+        errorMs = error;
+
+        assertThat(clock.isWallTimeVerified()).isTrue();
+    }
+
+    @Test
     void oneWrongPeerOfTwoDoesNotPauseExpiry() {
         peersAreOffBy(YEAR_MS, SKEW_MS);
 

@@ -23,6 +23,7 @@ import io.flotilla.broker.share.LockAction;
 import io.flotilla.broker.share.ShareGroups;
 import io.flotilla.broker.share.SharePartitionSummary;
 import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.Codec;
@@ -32,12 +33,14 @@ import io.flotilla.model.record.RecordHeader;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -159,6 +162,22 @@ class LeaderQueueBacklogTest {
         loop.pass(HOUR_MS);
         assertThat(offsets(receive(GROUP, 2))).containsExactly(0L, 1L);
         assertThat(peakBytes).isLessThanOrEqualTo(quota.limitBytes());
+    }
+
+    @Test
+    void delayedRecordsAreRejectedWhileTheTimeIsUnverified() {
+        Supplier<ByteBuffer> delayed = () -> new RecordBatchBuilder(Codec.NONE, 0)
+                .add(0, null, null, List.of(RecordDelay.header(1)))
+                .build();
+        leader.clock.jumpMs(HOUR_MS);
+
+        assertThat(leader.produce(Acks.ALL, delayed.get()).code()).isEqualTo(ErrorCode.NOT_ENOUGH_REPLICAS);
+        assertThat(leader.produce(Acks.ALL, 1).get().baseOffset())
+                .as("without a delay")
+                .isZero();
+
+        leader.clock.jumpMs(-HOUR_MS);
+        assertThat(leader.produce(Acks.ALL, delayed.get()).get().baseOffset()).isOne();
     }
 
     @Test

@@ -23,6 +23,11 @@ public final class ManualClock implements Clock {
         return 1_700_000_000_000L + nanos / MS;
     }
 
+    @Override
+    public boolean isWallTimeVerified() {
+        return untrustedMs == 0;
+    }
+
     /** Moves the wall clock but not the expiry time, like a broker clock that has detected a jump. */
     void jumpMs(long ms) {
         untrustedMs += ms;

@@ -29,6 +29,7 @@ public final class BatchValidator {
     private long minTimestampMs = Long.MAX_VALUE;
     private long maxTimestampMs = Long.MIN_VALUE;
     private int firstKeyless = -1;
+    private boolean delayed;
 
     private BatchValidator(ByteBuffer request, int batchBytesMax) {
         this.request = request;
@@ -44,8 +45,9 @@ public final class BatchValidator {
      * @param batches the given buffer, unless a batch was re-encoded
      * @param minTimestampMs the smallest timestamp other than -1; Long.MAX_VALUE if there is none
      * @param firstKeyless index in its batch of the first record without a key, or -1
+     * @param delayed whether a record has a {@link RecordDelay}
      */
-    public record Valid(ByteBuffer batches, long minTimestampMs, long maxTimestampMs, int firstKeyless)
+    public record Valid(ByteBuffer batches, long minTimestampMs, long maxTimestampMs, int firstKeyless, boolean delayed)
             implements Result {}
 
     /** No batch of the request may be appended. */
@@ -117,7 +119,8 @@ public final class BatchValidator {
             }
             index++;
         }
-        return new Valid(parts.isEmpty() ? request : joinParts(), minTimestampMs, maxTimestampMs, firstKeyless);
+        return new Valid(
+                parts.isEmpty() ? request : joinParts(), minTimestampMs, maxTimestampMs, firstKeyless, delayed);
     }
 
     private void checkPayload(BatchView batch) {
@@ -127,6 +130,7 @@ public final class BatchValidator {
         minTimestampMs = Math.min(minTimestampMs, scan.minTimestampMs());
         maxTimestampMs = Math.max(maxTimestampMs, scan.maxTimestampMs());
         firstKeyless = firstKeyless < 0 ? scan.firstKeyless() : firstKeyless;
+        delayed |= scan.isDelayed();
         if (batch.maxTimestampMs() != scan.maxTimestampMs()) {
             BatchPatch.maxTimestamp(batch, scan.maxTimestampMs());
         }

@@ -23,7 +23,8 @@ public final class KafkaBatchValidator implements AutoCloseable {
      *
      * @param uncompressedSize bytes of the records after decompression
      */
-    public record Valid(int uncompressedSize, long minTimestampMs, long maxTimestampMs, int firstKeyless)
+    public record Valid(
+            int uncompressedSize, long minTimestampMs, long maxTimestampMs, int firstKeyless, boolean delayed)
             implements Result {}
 
     /** The batch cannot be stored without conversion. */

@@ -28,6 +28,7 @@ final class KafkaRecordScan {
     private long minTimestampMs = Long.MAX_VALUE;
     private long maxTimestampMs = Long.MIN_VALUE;
     private int firstKeyless = -1;
+    private boolean delayed;
 
     /** @param bytes the records, from position 0 to the limit */
     KafkaRecordScan(ByteBuffer bytes, long baseTimestampMs) {
@@ -55,7 +56,7 @@ final class KafkaRecordScan {
     }
 
     KafkaBatchValidator.Valid summary() {
-        return new KafkaBatchValidator.Valid(bytes.limit(), minTimestampMs, maxTimestampMs, firstKeyless);
+        return new KafkaBatchValidator.Valid(bytes.limit(), minTimestampMs, maxTimestampMs, firstKeyless, delayed);
     }
 
     private boolean record(int index) {
@@ -105,6 +106,7 @@ final class KafkaRecordScan {
     /** A malformed delay makes the batch irregular, so that {@link RecordScan} rejects it after its conversion. */
     private boolean headerValue(int keyStart) {
         boolean isDelay = RecordDelay.isKey(bytes, keyStart, position);
+        delayed |= isDelay;
         long length = varint();
         int start = position;
         return skip(length) && (!isDelay || RecordDelay.parse(bytes, start, position) != RecordDelay.NONE);

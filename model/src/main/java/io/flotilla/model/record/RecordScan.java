@@ -20,6 +20,7 @@ final class RecordScan {
     private long minTimestampMs = Long.MAX_VALUE;
     private long maxTimestampMs = Long.MIN_VALUE;
     private int firstKeyless = -1;
+    private boolean delayed;
 
     private RecordScan(ByteBuffer bytes, long baseTimestampMs) {
         this.bytes = bytes;
@@ -58,6 +59,10 @@ final class RecordScan {
     /** Index of the first record without a key, or -1. */
     int firstKeyless() {
         return firstKeyless;
+    }
+
+    boolean isDelayed() {
+        return delayed;
     }
 
     private void records(int start, int limit) {
@@ -210,6 +215,7 @@ final class RecordScan {
             }
         }
         if (isDelay) {
+            delayed = true;
             RecordDelay.validate(bytes.slice(valueStart, valueLength)).ifPresent(defect -> {
                 throw CorruptBatchException.records(defect);
             });

@@ -15,4 +15,9 @@ public interface Clock {
     default long expiryMs() {
         return wallMs();
     }
+
+    /** False while {@link #wallMs} is a guess that may be far ahead. */
+    default boolean isWallTimeVerified() {
+        return true;
+    }
 }

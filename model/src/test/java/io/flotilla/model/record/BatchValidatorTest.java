@@ -77,7 +77,7 @@ class BatchValidatorTest {
                 .build();
         int crc = BatchView.at(batch, 0).crc();
         assertThat(BatchValidator.validate(batch, LIMIT))
-                .isEqualTo(new BatchValidator.Valid(batch, NOW_MS - 70_000, NOW_MS, 1));
+                .isEqualTo(new BatchValidator.Valid(batch, NOW_MS - 70_000, NOW_MS, 1, false));
         assertThat(BatchView.at(batch, 0).crc()).isEqualTo(crc);
     }
 

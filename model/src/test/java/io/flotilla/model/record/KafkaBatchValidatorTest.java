@@ -59,7 +59,7 @@ class KafkaBatchValidatorTest {
     @EnumSource
     void batchFromKafkasProducerIsValidAndLeftUnchanged(CompressionType codec) {
         ByteBuffer batch = batch(codec, RECORDS);
-        var expected = new Valid(payload(batch(CompressionType.NONE, RECORDS)).length, 4_000, 9_000, 1);
+        var expected = new Valid(payload(batch(CompressionType.NONE, RECORDS)).length, 4_000, 9_000, 1, false);
 
         assertThat(validator.validate(batch)).isEqualTo(expected);
         assertThat(batch).isEqualTo(batch(codec, RECORDS));
@@ -76,7 +76,16 @@ class KafkaBatchValidatorTest {
         assertThat(validator.validate(batch(codec, new SimpleRecord(1, null, new byte[BYTES_MAX - overhead + 1]))))
                 .isEqualTo(Rejected.TOO_LARGE);
         assertThat(validator.validate(batch(codec, new SimpleRecord(1, null, new byte[BYTES_MAX - overhead]))))
-                .isEqualTo(new Valid(BYTES_MAX, 1, 1, 0));
+                .isEqualTo(new Valid(BYTES_MAX, 1, 1, 0, false));
+    }
+
+    @Test
+    void delayIsReported() {
+        Header[] delay = {new RecordHeader(RecordDelay.HEADER, new byte[] {'5'})};
+
+        assertThat(validator.validate(batch(CompressionType.NONE, new SimpleRecord(1, null, new byte[1], delay))))
+                .isInstanceOfSatisfying(
+                        Valid.class, valid -> assertThat(valid.delayed()).isTrue());
     }
 
     @Test

@@ -126,6 +126,15 @@ public final class PartitionErrors {
                 .withRetryAfterMs(SHORT_BACKOFF_MS);
     }
 
+    /** Has a code that every Kafka client retries. */
+    public FlotillaError unverifiedTime() {
+        return notApplied(
+                        ErrorCode.NOT_ENOUGH_REPLICAS,
+                        "the leader of partition " + partition + " cannot schedule a delayed record until a majority of"
+                                + " brokers agrees on the time; retry, start other brokers, or synchronize the clocks")
+                .withRetryAfterMs(SHORT_BACKOFF_MS);
+    }
+
     public FlotillaError missingKey(int number) {
         return notApplied(
                 ErrorCode.INVALID_RECORD,

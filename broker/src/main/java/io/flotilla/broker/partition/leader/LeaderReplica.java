@@ -161,7 +161,7 @@ public final class LeaderReplica implements ReplicaRole {
         RecordRules rules = recordRules(context.services().clock().wallMs());
         FlotillaError error = checkRecords(valid, rules);
         if (error == null) {
-            error = checkCapacityAndSequence(sequenceCheck, request);
+            error = checkCapacityAndSequence(sequenceCheck, request, valid.delayed());
             error = error == null && request.transaction() == null ? checkNoOpenTransaction(batches) : error;
         } else {
             callback.onInvalidRecords(rules);
@@ -306,12 +306,16 @@ public final class LeaderReplica implements ReplicaRole {
      * Disk and ISR errors come first, because they cause the gaps that later batches of a pipeline run into. On a
      * sequence error librdkafka bumps its epoch and resends every unacknowledged batch, even those already in the log.
      */
-    private @Nullable FlotillaError checkCapacityAndSequence(SequenceCheckResult sequenceCheck, AppendRequest request) {
+    private @Nullable FlotillaError checkCapacityAndSequence(
+            SequenceCheckResult sequenceCheck, AppendRequest request, boolean delayed) {
         if (!context.space().acceptsLeaderAppends() && !mayUseReserve()) {
             return context.errors().noSpace(context.space().lowSpaceMessage());
         }
         if (request.acks() == Acks.ALL && state.committed().belowMinIsr()) {
             return context.errors().notEnoughReplicas(state.committed());
+        }
+        if (delayed && !context.services().clock().isWallTimeVerified()) {
+            return context.errors().unverifiedTime();
         }
         if (context.log().shareRetention().isFullFor(request.context())) {
             return context.errors()
