@@ -18,7 +18,7 @@
 #   --fast           leave out the multi-process smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
-#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 each for queues and keys
+#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 each for queues, jobs and keys
 #   --mutants        also check that every known bug is caught (mutants.sh)
 #   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker, Flink and a comparison with a Kafka broker
 #   --packages       the full suite, then build the packages from the last commit and install them (check-packages.sh)
@@ -303,6 +303,7 @@ checks_of_jars() {
   $full || return 0
   step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"
   step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
+  step "simulator: jobs" logged scripts/simulate.sh --jobs --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
   step "simulator: kv" logged scripts/simulate.sh --kv --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
 }
 
