@@ -20,6 +20,8 @@ import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.proto.v1.ConfigResourceType;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -39,7 +41,7 @@ record DeadLetterConfigs(
         Authorizer authorizer,
         Supplier<MetadataImage> image,
         Function<String, CompletableFuture<Set<String>>> shareTopics) {
-    private static final int LOOKUPS_MAX = 100;
+    private static final int CONCURRENT_LOOKUPS_MAX = 100;
     private static final String TOPIC_NAME = GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key();
     private static final Set<String> KEYS = Set.of(
             TOPIC_NAME,
@@ -47,24 +49,31 @@ record DeadLetterConfigs(
             GroupConfigKey.SHARE_RECORD_TTL_MS.key(),
             GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT.key());
 
-    /** The topics of the first groups that need a check. They are unknown if the coordinator is unavailable. */
+    /** The topics of the groups that need a check. They are unknown if the coordinator is unavailable. */
     CompletableFuture<Map<String, Optional<Set<String>>>> sources(AlterConfigsRequest request, CallContext caller) {
-        return CompletableFutures.allAsList(request.getAlterationsList().stream()
-                        .filter(alteration ->
-                                movesRecords(alteration) && !target(alteration).isEmpty())
-                        .map(alteration -> alteration.getResource().getName())
-                        .filter(group -> GroupConfigKey.validateGroup(group).isEmpty()
-                                && authorizer.allows(caller, AclOperation.ALTER_CONFIGS, Resource.group(group)))
-                        .distinct()
-                        .limit(LOOKUPS_MAX)
-                        .map(group -> shareTopics
-                                .apply(group)
-                                .thenApply(Optional::of)
-                                .exceptionally(
-                                        failure -> isNewGroup(failure) ? Optional.of(Set.of()) : Optional.empty())
-                                .thenApply(topics -> Map.entry(group, topics)))
-                        .toList())
+        List<String> groups = request.getAlterationsList().stream()
+                .filter(alteration ->
+                        movesRecords(alteration) && !target(alteration).isEmpty())
+                .map(alteration -> alteration.getResource().getName())
+                .filter(group -> GroupConfigKey.validateGroup(group).isEmpty()
+                        && authorizer.allows(caller, AclOperation.ALTER_CONFIGS, Resource.group(group)))
+                .distinct()
+                .toList();
+        List<CompletableFuture<Map.Entry<String, Optional<Set<String>>>>> lookups = new ArrayList<>();
+        for (String group : groups) {
+            int previous = lookups.size() - CONCURRENT_LOOKUPS_MAX;
+            lookups.add(previous < 0 ? lookUp(group) : lookups.get(previous).thenCompose(done -> lookUp(group)));
+        }
+        return CompletableFutures.allAsList(lookups)
                 .thenApply(found -> found.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+    }
+
+    private CompletableFuture<Map.Entry<String, Optional<Set<String>>>> lookUp(String group) {
+        return shareTopics
+                .apply(group)
+                .thenApply(Optional::of)
+                .exceptionally(failure -> isNewGroup(failure) ? Optional.of(Set.of()) : Optional.empty())
+                .thenApply(topics -> Map.entry(group, topics));
     }
 
     private static boolean isNewGroup(Throwable failure) {
@@ -103,12 +112,6 @@ record DeadLetterConfigs(
         if (authorizer.isUnrestricted(caller.principal())
                 || GroupConfigKey.validateGroup(group).isPresent()) {
             return Optional.empty();
-        }
-        if (!sources.containsKey(group) && sources.size() == LOOKUPS_MAX) {
-            return Optional.of(FlotillaError.notApplied(
-                    ErrorCode.INVALID_REQUEST,
-                    "a request may change the dead letters of at most " + LOOKUPS_MAX + " groups; send group '" + group
-                            + "' in another"));
         }
         // No write checks a caller that does not become the principal.
         if (sources.getOrDefault(group, Optional.empty()).isEmpty() && keepsPrincipal(alteration)) {

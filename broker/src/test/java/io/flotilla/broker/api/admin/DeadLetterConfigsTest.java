@@ -21,6 +21,7 @@ import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigResourceType;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -111,11 +112,16 @@ class DeadLetterConfigsTest {
     }
 
     @Test
-    void groupBeyondTheLookupLimitIsRefusedIfAclsApply() {
+    void everyGroupOfALargeRequestIsCheckedWithBoundedLookups() {
+        var lookups = new ArrayDeque<CompletableFuture<Set<String>>>();
+        configs = new DeadLetterConfigs(authorizer, () -> image, group -> {
+            lookups.add(new CompletableFuture<>());
+            return lookups.getLast();
+        });
         allow(AclOperation.ALTER_CONFIGS, Resource.group("*"), true);
         allow(AclOperation.WRITE, Resource.topic("failed"), true);
         var request = AlterConfigsRequest.newBuilder();
-        for (int i = 0; i <= 100; i++) {
+        for (int i = 0; i < 250; i++) {
             var alteration = request.addAlterationsBuilder();
             alteration
                     .getResourceBuilder()
@@ -123,11 +129,18 @@ class DeadLetterConfigsTest {
                     .setName("g" + i);
             alteration.addChangesBuilder().setKey(TOPIC_NAME).setValue("failed");
         }
-        var sources = configs.sources(request.build(), caller("alice")).join();
+        var sources = configs.sources(request.build(), caller("alice"));
+        while (!sources.isDone()) {
+            assertThat(lookups).hasSizeBetween(1, 100);
+            lookups.remove().complete(Set.of("jobs"));
+        }
 
-        assertThat(configs.check(request.getAlterations(100), sources, caller("alice")))
-                .hasValueSatisfying(error -> assertThat(error.message()).contains("at most 100"));
-        assertThat(configs.check(request.getAlterations(100), sources, caller("admin")))
+        for (var alteration : request.getAlterationsList()) {
+            assertThat(configs.check(alteration, sources.join(), caller("alice")))
+                    .hasValueSatisfying(error -> assertThat(error.message()).contains("READ on topic"));
+        }
+        allow(AclOperation.READ, Resource.topic("jobs"), true);
+        assertThat(configs.check(request.getAlterations(249), sources.join(), caller("alice")))
                 .isEmpty();
     }
 
