@@ -27,6 +27,7 @@ final class SharePartitionHistory {
     private ShareHead head = ShareHead.getDefaultInstance();
     private ShareProgress progress = ShareProgress.getDefaultInstance();
     private NavigableMap<Long, ShareRun> unfinished = new TreeMap<>();
+    private long purgeEndMax;
 
     /**
      * The effect of one committed batch.
@@ -60,6 +61,11 @@ final class SharePartitionHistory {
 
     ShareProgress progress() {
         return progress;
+    }
+
+    /** No purge has ended above this offset: the first that was unfinished after the last one. */
+    long purgeEndMax() {
+        return purgeEndMax;
     }
 
     /** The offsets below {@code end} that are unfinished or not scanned. */
@@ -98,6 +104,9 @@ final class SharePartitionHistory {
                     add(record(run.getFirstOffset() + i), run, nowMs);
                 }
             }
+        }
+        if (progress.getPurged() > previous.getPurged()) {
+            purgeEndMax = unfinished.isEmpty() ? nextOffset() : unfinished.firstKey();
         }
         List<RecordHistory> finished = Stream.concat(
                         before.keySet().stream(),
