@@ -323,6 +323,19 @@ class SharePartitionTest {
     }
 
     @Test
+    void fullSummariesStopScansOnlyWhileMemoryIsOverdrawn() {
+        var queue = new ShareFixture();
+        queue.scanUnordered(1_000);
+        queue.partition.limitMemory(10_000, 10_000, queue.now());
+        queue.partition.limitMemory(1 << 20, 1, queue.now());
+        assertThat(queue.partition.scanLimit()).isPositive();
+
+        queue.partition.setOverdrawn(true);
+
+        assertThat(queue.partition.scanLimit()).isZero();
+    }
+
+    @Test
     void backlogIsNotScanned() {
         var queue = new ShareFixture();
         queue.scanUnordered(queue.partition.scanLimit());

@@ -410,9 +410,13 @@ public final class NodeWiring {
         return broker != null;
     }
 
+    public long usedBudgetBytes() {
+        return budget == null ? 0 : budget.usedBytes();
+    }
+
     /** Describes the memory that the gateway holds, if any. */
     public Optional<String> heldMemory() {
-        long bytes = budget == null ? 0 : budget.usedBytes();
+        long bytes = usedBudgetBytes();
         int requests = streamMemory.retainedRequests();
         return bytes == 0 && requests == 0
                 ? Optional.empty()

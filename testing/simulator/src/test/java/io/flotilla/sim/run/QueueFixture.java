@@ -83,6 +83,10 @@ final class QueueFixture {
         return cluster.image().topics().named(name);
     }
 
+    void useBroker(int index) {
+        brokerIndex = index;
+    }
+
     /** Delays ShareService calls, and moves the client to a broker that needs them to reach the topic's leader. */
     void delayShareCalls(String topic, LateCalls.Delay delay) {
         brokerIndex =

@@ -16,6 +16,7 @@ import static io.flotilla.sim.run.QueueFixture.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.share.Receipt;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
@@ -43,6 +44,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -186,6 +188,41 @@ class QueueScenariosTest {
         queue.create();
 
         assertCounts(0, 0);
+    }
+
+    @Test
+    void lateRequestOfACreationDoesNotFenceTheLeader() {
+        queue.useBroker(1); // only calls to another broker's coordinator can be late
+        var lateCalls = queue.cluster.env().network().wire().lateCalls();
+        lateCalls.delay(LateCalls.Method.SHARE, () -> new LateCalls.Delay(0, 0, 2 * World.SECOND));
+        queue.create();
+        lateCalls.delay(LateCalls.Method.SHARE, () -> LateCalls.Delay.NONE);
+        long stateEpoch = stateEpochOfNextLock();
+
+        queue.run(Duration.ofSeconds(15));
+        stateEpochOfNextLock(); // a fenced leader finds out when it writes this lock
+        queue.run(Duration.ofSeconds(1));
+
+        assertThat(stateEpochOfNextLock()).isEqualTo(stateEpoch);
+    }
+
+    private long stateEpochOfNextLock() {
+        queue.publish(job("a"));
+        return Receipt.decode(queue.receive().get(0).getReceipt()).orElseThrow().lockId() >>> Integer.SIZE;
+    }
+
+    @Test
+    void redriveReservesMemoryUntilItEnds() {
+        queue.create();
+        reject(job("a"));
+        var broker = Objects.requireNonNull(queue.cluster.machines().get(0).run());
+        Set<Long> usedBytes = new HashSet<>();
+        queue.afterEachEvent = () -> usedBytes.add(broker.usedBudgetBytes());
+
+        queue.call(getRedriveQueueMethod(), redrive());
+
+        assertThat(Collections.max(usedBytes)).isGreaterThanOrEqualTo(4 << 20);
+        assertThat(broker.usedBudgetBytes()).isLessThan(1 << 20);
     }
 
     @Test
