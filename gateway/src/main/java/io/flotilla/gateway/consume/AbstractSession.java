@@ -41,7 +41,7 @@ abstract class AbstractSession<R> implements StreamSession {
     final CallContext caller;
     final ResponseSink<R> sink;
 
-    private final ControlLoop loop;
+    final ControlLoop loop;
     private final Lease state;
     private final Map<String, TopicId> requiredTopics = new TreeMap<>();
     private long checkedRevision = -1;

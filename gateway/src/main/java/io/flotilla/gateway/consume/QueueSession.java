@@ -175,7 +175,12 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         List<RecordAcknowledgement> acks = RecordAcknowledgement.decode(request.getAcknowledgementsList());
         acks.replaceAll(ack -> keepingLock(ack, current.getLockMs()));
         CompletableFuture<AcknowledgeResponse> confirmed = queues.acknowledge(
-                current.getGroup(), acks, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, request.getDeferrable(), caller);
+                current.getGroup(),
+                acks,
+                AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT,
+                request.getDeferrable(),
+                loop,
+                caller);
         long now = context.clock().nanos();
         List<Receipt> finished = new ArrayList<>(acks.size());
         for (RecordAcknowledgement ack : acks) {
@@ -246,7 +251,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 && receiveFailure == null
                 && unresolvedTopics == 0) {
             receiving = queues.receiveForStream(
-                    current.toBuilder().setMaxRecords(room).build(), ranking, caller);
+                    current.toBuilder().setMaxRecords(room).build(), ranking, loop, caller);
             var unused = receiving.whenComplete((response, error) -> execute(() -> {
                 receiving = null;
                 if (error == null) {
@@ -362,6 +367,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                         .toList(),
                 AcknowledgeType.ACKNOWLEDGE_TYPE_UNSPECIFIED,
                 false,
+                loop,
                 CallContext.internal("receive-stream").until(deadlineNanos));
     }
 

@@ -69,6 +69,7 @@ final class PendingReceive {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final GatewayContext context;
+    private final ControlLoop loop;
     private final ShareRouter router;
     private final Map<Integer, Long> slowUntilNanos;
     private final LeaderRanking ranking;
@@ -104,7 +105,6 @@ final class PendingReceive {
     private ControlLoop.Timer waitTimer = ControlLoop.Timer.NONE;
     private long backoffNanos = BACKOFF_NANOS_MIN;
     private int rotation;
-    private int loopHash;
 
     private record Target(int broker, Collection<SharePartitionId> partitions) {}
 
@@ -114,6 +114,7 @@ final class PendingReceive {
      */
     PendingReceive(
             GatewayContext context,
+            ControlLoop loop,
             ShareRouter router,
             Map<Integer, Long> slowUntilNanos,
             LeaderRanking ranking,
@@ -121,6 +122,7 @@ final class PendingReceive {
             CallContext caller,
             Runnable checkGroup) {
         this.context = context;
+        this.loop = loop;
         this.router = router;
         this.slowUntilNanos = slowUntilNanos;
         this.ranking = ranking;
@@ -135,17 +137,15 @@ final class PendingReceive {
         this.partialRetryEndNanos = nowNanos + Math.min(Math.max(waitNanos, PARTIAL_RETRY_NANOS_MAX), allowedNanos);
     }
 
-    /** @param number differs between calls, and selects the loop and the first leader */
+    /** @param number differs between calls, and selects the first leader */
     CompletableFuture<ReceiveResponse> start(int number) {
         // Hashed: the numbers of a consumer's calls can have a period, which would select the same leader every time.
         rotation = (number * 0x9E3779B9) >>> Short.SIZE;
-        loopHash = number;
         var topics = QueueApi.topics(request).stream()
                 .map(topic -> context.topics().resolve(topic, 0, AclOperation.READ, caller))
                 .toList();
         then(CompletableFutures.allAsList(topics), resolved -> startRound(OptionalInt.empty()), this::fail);
-        var unused = result.whenComplete(
-                (response, failure) -> context.loop(loopHash).execute(this::cancelWaits));
+        var unused = result.whenComplete((response, failure) -> loop.execute(this::cancelWaits));
         return result;
     }
 
@@ -215,20 +215,18 @@ final class PendingReceive {
         }
         asking = true;
         CompletableFuture<ShareResponse> response = call(target, Math.max(1, request.getMaxRecords()), 0);
-        ControlLoop.Timer timer = context.loop(loopHash)
-                .after(
-                        SLOW_NANOS,
-                        () -> run(() -> {
-                            if (!response.isDone()) {
-                                slowUntilNanos.put(
-                                        target.broker(),
-                                        context.clock().nanos()
-                                                + TimeUnit.MILLISECONDS.toNanos(ShareRouter.TIMEOUT_MS));
-                                overdue.add(target.broker());
-                                asking = false;
-                                tryNext();
-                            }
-                        }));
+        ControlLoop.Timer timer = loop.after(
+                SLOW_NANOS,
+                () -> run(() -> {
+                    if (!response.isDone()) {
+                        slowUntilNanos.put(
+                                target.broker(),
+                                context.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(ShareRouter.TIMEOUT_MS));
+                        overdue.add(target.broker());
+                        asking = false;
+                        tryNext();
+                    }
+                }));
         Consumer<Runnable> onEnded = handle -> {
             timer.cancel();
             if (!overdue.remove(target.broker())) {
@@ -368,7 +366,6 @@ final class PendingReceive {
                     },
                     failure -> onEnded.run());
         });
-        ControlLoop loop = context.loop(loopHash);
         if (error == null) {
             waitTimer = loop.after(leftNanos, () -> run(this::tryNext));
         } else {
@@ -404,12 +401,10 @@ final class PendingReceive {
     private <T> void then(CompletableFuture<T> future, Consumer<T> onResult, Consumer<FlotillaError> onFailure) {
         var unused = future.whenComplete((value, failure) -> {
             if (!future.isCancelled()) {
-                context.loop(loopHash)
-                        .execute(() -> run(
-                                failure == null
-                                        ? () -> onResult.accept(value)
-                                        : () -> onFailure.accept(
-                                                StatusErrors.ofFailure(CallbackFuture.cause(failure)))));
+                loop.execute(() -> run(
+                        failure == null
+                                ? () -> onResult.accept(value)
+                                : () -> onFailure.accept(StatusErrors.ofFailure(CallbackFuture.cause(failure)))));
             }
         });
     }

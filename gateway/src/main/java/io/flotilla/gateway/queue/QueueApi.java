@@ -2,6 +2,7 @@ package io.flotilla.gateway.queue;
 
 import io.flotilla.broker.api.CallbackFuture;
 import io.flotilla.broker.api.share.ShareRouter;
+import io.flotilla.broker.metadata.ControlLoop;
 import io.flotilla.broker.network.MemoryPool;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.security.Authorizer;
@@ -56,6 +57,7 @@ public final class QueueApi {
     private final ShareRouter router;
     private final Authorizer authorizer;
     private final AtomicInteger calls = new AtomicInteger();
+    private final AtomicInteger unaryCalls = new AtomicInteger();
     private final MemoryPool receives;
 
     /** Separate, so that waiting requests cannot block acknowledgements. */
@@ -89,14 +91,15 @@ public final class QueueApi {
                 receives,
                 bytes,
                 "Receive requests may use 1/4",
-                () -> receiveForStream(request, new LeaderRanking(), caller));
+                () -> receiveForStream(request, new LeaderRanking(), nextLoop(), caller));
     }
 
     /** As {@link #receive}, for a stream, which has {@link #check checked} the request and reserved its memory. */
     public CompletableFuture<ReceiveResponse> receiveForStream(
-            ReceiveRequest request, LeaderRanking ranking, CallContext caller) {
+            ReceiveRequest request, LeaderRanking ranking, ControlLoop loop, CallContext caller) {
         return new PendingReceive(
                         context,
+                        loop,
                         router,
                         slowUntilNanos,
                         ranking,
@@ -152,7 +155,7 @@ public final class QueueApi {
             AcknowledgeRequest request, AcknowledgeType defaultType, CallContext caller) {
         QueueValidator.checkGroup(request.getGroup());
         var acks = RecordAcknowledgement.decode(request.getAcknowledgementsList());
-        return acknowledge(request.getGroup(), acks, defaultType, false, caller);
+        return acknowledge(request.getGroup(), acks, defaultType, false, nextLoop(), caller);
     }
 
     /**
@@ -166,6 +169,7 @@ public final class QueueApi {
             List<RecordAcknowledgement> acks,
             AcknowledgeType defaultType,
             boolean deferrable,
+            ControlLoop loop,
             CallContext caller) {
         checkGroup(group, caller);
         var results = new AcknowledgeResult[acks.size()];
@@ -185,7 +189,7 @@ public final class QueueApi {
             }
         }
         batches.values().forEach(batch -> batch.records.setDeferrable(deferrable));
-        var retrier = new Retrier(context, context.loop(calls.getAndIncrement()), deadlineNanos(caller), () -> false);
+        var retrier = new Retrier(context, loop, deadlineNanos(caller), () -> false);
         List<CompletableFuture<Batch>> sent = new ArrayList<>();
         batches.values()
                 .forEach(batch -> sent.add(send(group, batch, retrier, caller).handle((response, failure) -> {
@@ -197,6 +201,11 @@ public final class QueueApi {
                     return batch;
                 })));
         return CompletableFutures.allAsList(sent).thenApply(all -> response(results));
+    }
+
+    /** For a unary call. A stream passes its own loop, which saves two thread switches per request. */
+    private ControlLoop nextLoop() {
+        return context.loop(unaryCalls.getAndIncrement());
     }
 
     /** Earlier than the caller's deadline, so that one slow partition does not fail the whole call. */
