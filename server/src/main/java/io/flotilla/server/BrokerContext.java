@@ -1,16 +1,16 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.clock.BrokerClock;
-import io.flotilla.broker.metadata.GrpcChannels;
-import io.flotilla.broker.metadata.KnownVoters;
-import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.membership.clock.BrokerClock;
+import io.flotilla.broker.membership.metadata.KnownVoters;
+import io.flotilla.broker.membership.registration.ActiveController;
+import io.flotilla.broker.membership.registration.GrpcControllerClient;
+import io.flotilla.broker.membership.registration.ProducerIds;
+import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.PeerClient;
-import io.flotilla.broker.registration.ActiveController;
-import io.flotilla.broker.registration.GrpcControllerClient;
-import io.flotilla.broker.registration.ProducerIds;
-import io.flotilla.broker.replica.ReplicaRegistry;
-import io.flotilla.broker.verification.ScrubVerifier;
+import io.flotilla.broker.replication.replica.ReplicaRegistry;
+import io.flotilla.broker.replication.verification.ScrubVerifier;
+import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.server.config.NodeConfig;

@@ -1,10 +1,10 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.isr.LastContactTimes;
-import io.flotilla.broker.metadata.MetadataChange;
-import io.flotilla.broker.metadata.MetadataListener;
-import io.flotilla.broker.registration.BrokerLifecycle;
-import io.flotilla.broker.rpc.replication.ReplicaStreams;
+import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.broker.membership.registration.BrokerLifecycle;
+import io.flotilla.broker.replication.isr.LastContactTimes;
+import io.flotilla.broker.request.rpc.replication.ReplicaStreams;
 import org.jspecify.annotations.Nullable;
 
 /** Late-bound access to the broker's lifecycle and replica streams, for components built before them. Thread-safe. */

@@ -1,12 +1,12 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.log.segment.LogReaders;
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.metadata.ScheduledControlLoop;
-import io.flotilla.broker.network.MessagePool;
-import io.flotilla.broker.partition.context.PartitionListener;
-import io.flotilla.broker.partition.context.Validators;
-import io.flotilla.broker.partition.replication.ReplicaRequestSender;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.loop.ScheduledControlLoop;
+import io.flotilla.broker.replication.partition.context.PartitionListener;
+import io.flotilla.broker.replication.partition.context.Validators;
+import io.flotilla.broker.replication.partition.replication.ReplicaRequestSender;
+import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.gateway.rpc.InProcessChannels;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;

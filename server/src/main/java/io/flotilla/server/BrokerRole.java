@@ -1,15 +1,15 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.log.disk.DiskProbe;
-import io.flotilla.broker.network.MemoryPool;
-import io.flotilla.broker.network.PeerTransport;
-import io.flotilla.broker.network.ThrottledWarning;
-import io.flotilla.broker.partition.Partition;
-import io.flotilla.broker.partition.loop.PartitionLoop;
-import io.flotilla.broker.queue.RetentionPoller;
-import io.flotilla.broker.replica.LogManager;
-import io.flotilla.broker.rpc.LeaderHintInterceptor;
-import io.flotilla.broker.worker.Workers;
+import io.flotilla.broker.coordinator.share.RetentionPoller;
+import io.flotilla.broker.loop.PartitionLoop;
+import io.flotilla.broker.loop.Workers;
+import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.replica.LogManager;
+import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.request.network.PeerTransport;
+import io.flotilla.broker.request.network.ThrottledWarning;
+import io.flotilla.broker.request.rpc.LeaderHintInterceptor;
+import io.flotilla.broker.storage.disk.DiskProbe;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.api.ShareSessionCache;

@@ -1,12 +1,12 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.api.metadata.WatchManager;
-import io.flotilla.broker.log.segment.LogReaders;
-import io.flotilla.broker.network.ClientTransport;
-import io.flotilla.broker.network.ConnectionQuotas;
-import io.flotilla.broker.network.MemoryBudget;
-import io.flotilla.broker.rpc.ListenerOptions;
-import io.flotilla.broker.rpc.SecurityInterceptor;
+import io.flotilla.broker.request.api.metadata.WatchManager;
+import io.flotilla.broker.request.network.ClientTransport;
+import io.flotilla.broker.request.network.ConnectionQuotas;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.rpc.ListenerOptions;
+import io.flotilla.broker.request.rpc.SecurityInterceptor;
+import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.client.internal.rpc.FrameAligner;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.rpc.CodecPreloader;

@@ -1,8 +1,8 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.log.directory.LogDirectory;
-import io.flotilla.broker.log.disk.DiskProbe;
-import io.flotilla.broker.log.disk.ProbeFile;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.disk.DiskProbe;
+import io.flotilla.broker.storage.disk.ProbeFile;
 import io.flotilla.model.time.Clock;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.log.disk.DiskProbe;
-import io.flotilla.broker.replica.LogManager;
+import io.flotilla.broker.replication.replica.LogManager;
+import io.flotilla.broker.storage.disk.DiskProbe;
 import io.flotilla.proto.internal.v1.BrokerHealth;
 import java.util.List;
 import java.util.function.Supplier;

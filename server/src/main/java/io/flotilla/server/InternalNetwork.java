@@ -1,6 +1,6 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.network.PeerTransport;
+import io.flotilla.broker.request.network.PeerTransport;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.quorum.raft.network.PeerConnections;
 import io.flotilla.server.config.FileDescriptors;

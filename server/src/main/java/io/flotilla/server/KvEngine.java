@@ -1,20 +1,20 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.api.InternalTopicCreator;
-import io.flotilla.broker.api.InternalTopicGrower;
-import io.flotilla.broker.api.RevisionWaiter;
-import io.flotilla.broker.api.kv.KvRouter;
 import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
-import io.flotilla.broker.metadata.GrpcChannels;
-import io.flotilla.broker.metadata.MetadataListener;
-import io.flotilla.broker.partition.loop.LoopSettings;
-import io.flotilla.broker.partition.loop.PartitionLoop;
-import io.flotilla.broker.peer.GrpcControllerForwarder;
+import io.flotilla.broker.loop.LoopSettings;
+import io.flotilla.broker.loop.PartitionLoop;
+import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerMethod;
+import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
+import io.flotilla.broker.request.api.InternalTopicCreator;
+import io.flotilla.broker.request.api.InternalTopicGrower;
+import io.flotilla.broker.request.api.RevisionWaiter;
+import io.flotilla.broker.request.api.kv.KvRouter;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import java.util.function.Supplier;
 

@@ -1,7 +1,7 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.network.PeerTransport;
-import io.flotilla.broker.rpc.ListenerOptions;
+import io.flotilla.broker.request.network.PeerTransport;
+import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;

@@ -1,7 +1,7 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.log.segment.LogCorruption;
-import io.flotilla.broker.partition.context.PartitionListener;
+import io.flotilla.broker.replication.partition.context.PartitionListener;
+import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
 import org.slf4j.Logger;

@@ -1,6 +1,6 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.log.cleaner.CleanerThrottler;
+import io.flotilla.broker.storage.cleaner.CleanerThrottler;
 import io.flotilla.model.time.Clock;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,6 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.registration.CallFailure;
+import io.flotilla.broker.membership.registration.CallFailure;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;

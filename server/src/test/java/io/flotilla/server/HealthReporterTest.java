@@ -2,8 +2,8 @@ package io.flotilla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.log.disk.DiskProbe;
-import io.flotilla.broker.replica.LogManager;
+import io.flotilla.broker.replication.replica.LogManager;
+import io.flotilla.broker.storage.disk.DiskProbe;
 import io.flotilla.model.time.Clock;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,7 +1,6 @@
 package io.flotilla.broker.peer;
 
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;

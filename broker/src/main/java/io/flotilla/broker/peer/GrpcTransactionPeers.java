@@ -1,7 +1,6 @@
 package io.flotilla.broker.peer;
 
-import io.flotilla.broker.metadata.GrpcChannels;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;

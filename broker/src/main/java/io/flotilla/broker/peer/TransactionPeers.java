@@ -1,6 +1,6 @@
 package io.flotilla.broker.peer;
 
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.proto.internal.v1.EnlistRequest;
 import io.flotilla.proto.internal.v1.EnlistResponse;
 import io.flotilla.proto.internal.v1.ForwardTransactionRequest;

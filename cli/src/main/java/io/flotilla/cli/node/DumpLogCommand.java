@@ -2,11 +2,11 @@ package io.flotilla.cli.node;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.flotilla.broker.log.directory.InvalidLogDirectoryException;
-import io.flotilla.broker.log.disk.FileDisk;
-import io.flotilla.broker.log.dump.DumpEntry;
-import io.flotilla.broker.log.dump.LogDump;
-import io.flotilla.broker.log.dump.LogVerification;
+import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;
+import io.flotilla.broker.storage.disk.FileDisk;
+import io.flotilla.broker.storage.dump.DumpEntry;
+import io.flotilla.broker.storage.dump.LogDump;
+import io.flotilla.broker.storage.dump.LogVerification;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.server.input.ErrorMessages;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.flotilla.broker.log.LogConfig;
-import io.flotilla.broker.log.directory.DirectorySettings;
-import io.flotilla.broker.log.directory.LogDirectory;
-import io.flotilla.broker.log.disk.FileDisk;
-import io.flotilla.broker.log.producer.ProducerLimits;
+import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.directory.DirectorySettings;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.disk.FileDisk;
+import io.flotilla.broker.storage.producer.ProducerLimits;
 import io.flotilla.cli.Main;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;

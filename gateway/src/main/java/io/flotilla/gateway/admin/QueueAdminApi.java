@@ -1,10 +1,10 @@
 package io.flotilla.gateway.admin;
 
 import com.google.protobuf.Message;
-import io.flotilla.broker.api.admin.AdminApi;
-import io.flotilla.broker.api.share.ShareAdminApi;
-import io.flotilla.broker.network.MemoryPool;
-import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.request.api.admin.AdminApi;
+import io.flotilla.broker.request.api.share.ShareAdminApi;
+import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.queue.QueueApi;

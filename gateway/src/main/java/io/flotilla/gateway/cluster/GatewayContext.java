@@ -1,9 +1,9 @@
 package io.flotilla.gateway.cluster;
 
-import io.flotilla.broker.api.data.ProducerIdSource;
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.network.MemoryBudget;
-import io.flotilla.broker.network.MemoryPool;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.request.api.data.ProducerIdSource;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;

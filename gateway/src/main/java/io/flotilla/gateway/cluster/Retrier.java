@@ -1,7 +1,7 @@
 package io.flotilla.gateway.cluster;
 
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.cluster;
 
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

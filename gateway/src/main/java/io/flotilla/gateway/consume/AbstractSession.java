@@ -1,8 +1,8 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.network.MemoryPool.Lease;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.request.network.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.model.call.CallContext;

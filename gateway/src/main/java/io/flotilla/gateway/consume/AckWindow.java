@@ -1,6 +1,6 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.consume.Delivery.Range;

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.network.MemoryBudget;
-import io.flotilla.broker.network.MemoryPool;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.network.MemoryPool;
 
 /**
  * The shares of the node's memory budget for all Read and Consume streams. Thread-safe.

@@ -2,8 +2,8 @@ package io.flotilla.gateway.consume;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.flotilla.broker.network.MemoryPool;
-import io.flotilla.broker.network.MemoryPool.Lease;
+import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.request.network.MemoryPool.Lease;
 import io.flotilla.client.internal.fetch.FetchEvent;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.transaction.TransactionErrors;
+import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;

@@ -1,8 +1,8 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.share.Receipt;
+import io.flotilla.broker.coordinator.share.core.Receipt;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.queue.LeaderRanking;
 import io.flotilla.gateway.queue.QueueApi;

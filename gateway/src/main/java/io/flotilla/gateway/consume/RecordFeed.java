@@ -1,6 +1,6 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.network.MemoryPool.Lease;
+import io.flotilla.broker.request.network.MemoryPool.Lease;
 import io.flotilla.client.internal.fetch.FetchBuffer;
 import io.flotilla.client.internal.fetch.FetchEvent;
 import io.flotilla.client.internal.fetch.FetchSettings;

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.model.error.FlotillaError;
 
 /** The transport's end of a Read or Consume stream. Called on the session's loop; must not block. */

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.group.GroupRequestValidation;
-import io.flotilla.broker.group.request.Subscription;
+import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
+import io.flotilla.broker.coordinator.group.core.request.Subscription;
 import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
 import io.flotilla.client.internal.group.GroupSettings;
 import io.flotilla.client.internal.group.GroupSubscription;

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.client.internal.group.GroupPartition;
 import io.flotilla.gateway.consume.Delivery.Range;
 import io.flotilla.model.error.ErrorCode;

@@ -1,10 +1,10 @@
 package io.flotilla.gateway.consume;
 
 import com.google.protobuf.UnknownFieldSet;
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.kv.KvLimits;
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.network.MemoryPool.Lease;
+import io.flotilla.broker.coordinator.kv.core.KvLimits;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.request.network.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.model.call.CallContext;

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.kv;
 
-import io.flotilla.broker.kv.KvLimits;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.coordinator.kv.core.KvLimits;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;

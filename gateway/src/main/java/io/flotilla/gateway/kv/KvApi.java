@@ -2,12 +2,12 @@ package io.flotilla.gateway.kv;
 
 import com.google.common.base.Suppliers;
 import com.google.protobuf.Message;
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.api.kv.KvRouter;
-import io.flotilla.broker.kv.KvLimits;
-import io.flotilla.broker.network.MemoryPool;
+import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.request.api.kv.KvRouter;
+import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.model.call.CallContext;

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.kv;
 
-import io.flotilla.broker.api.CallbackFuture;
+import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.time.Clock;

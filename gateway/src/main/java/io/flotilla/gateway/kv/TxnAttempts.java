@@ -1,7 +1,7 @@
 package io.flotilla.gateway.kv;
 
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.api.kv.KvRouter;
+import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.request.api.kv.KvRouter;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

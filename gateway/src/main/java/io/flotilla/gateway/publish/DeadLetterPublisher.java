@@ -1,9 +1,9 @@
 package io.flotilla.gateway.publish;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.queue.DeadLetterSink;
-import io.flotilla.broker.security.Authorizer;
-import io.flotilla.broker.security.DeadLetterPolicy;
+import io.flotilla.broker.coordinator.share.DeadLetterSink;
+import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.broker.request.security.DeadLetterPolicy;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -2,7 +2,7 @@ package io.flotilla.gateway.publish;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;

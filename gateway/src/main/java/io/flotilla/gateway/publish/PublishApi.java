@@ -1,6 +1,6 @@
 package io.flotilla.gateway.publish;
 
-import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;

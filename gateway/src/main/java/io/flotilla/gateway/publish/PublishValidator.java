@@ -1,6 +1,6 @@
 package io.flotilla.gateway.publish;
 
-import io.flotilla.broker.log.TimestampBounds;
+import io.flotilla.broker.storage.TimestampBounds;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;

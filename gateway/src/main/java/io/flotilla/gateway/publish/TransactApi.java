@@ -1,6 +1,6 @@
 package io.flotilla.gateway.publish;
 
-import io.flotilla.broker.api.transaction.TransactAttempts;
+import io.flotilla.broker.request.api.transaction.TransactAttempts;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.proto.v1.TransactRequest;

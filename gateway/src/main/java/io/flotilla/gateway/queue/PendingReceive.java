@@ -1,11 +1,11 @@
 package io.flotilla.gateway.queue;
 
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.api.share.ShareRouter;
-import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.coordinator.share.core.Receipt;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.share.Receipt;
-import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.request.api.share.ShareRouter;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;

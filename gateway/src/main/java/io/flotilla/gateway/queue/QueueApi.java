@@ -1,14 +1,14 @@
 package io.flotilla.gateway.queue;
 
-import io.flotilla.broker.api.CallbackFuture;
-import io.flotilla.broker.api.share.ShareRouter;
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.network.MemoryPool;
+import io.flotilla.broker.coordinator.share.core.Receipt;
+import io.flotilla.broker.coordinator.share.core.ShareErrors;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.security.Authorizer;
-import io.flotilla.broker.share.Receipt;
-import io.flotilla.broker.share.ShareErrors;
-import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.request.api.share.ShareRouter;
+import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.model.call.CallContext;

@@ -1,8 +1,8 @@
 package io.flotilla.gateway.queue;
 
 import com.google.common.base.Utf8;
-import io.flotilla.broker.group.GroupRequestValidation;
-import io.flotilla.broker.share.ShareErrors;
+import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
+import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;

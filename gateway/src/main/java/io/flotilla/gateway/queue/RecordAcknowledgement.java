@@ -1,6 +1,6 @@
 package io.flotilla.gateway.queue;
 
-import io.flotilla.broker.share.Receipt;
+import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.proto.v1.Acknowledgement;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.rpc;
 
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.gateway.consume.ResponseSink;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.StatusErrors;

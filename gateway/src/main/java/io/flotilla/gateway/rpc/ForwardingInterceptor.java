@@ -1,6 +1,6 @@
 package io.flotilla.gateway.rpc;
 
-import io.flotilla.broker.rpc.CallContexts;
+import io.flotilla.broker.request.rpc.CallContexts;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -1,8 +1,8 @@
 package io.flotilla.gateway.rpc;
 
-import io.flotilla.broker.api.metadata.MetadataApi;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
-import io.flotilla.broker.metadata.GrpcChannels;
+import io.flotilla.broker.peer.GrpcChannels;
+import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
-import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.model.image.BrokerRegistration;

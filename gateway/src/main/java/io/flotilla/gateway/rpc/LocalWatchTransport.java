@@ -1,7 +1,7 @@
 package io.flotilla.gateway.rpc;
 
-import io.flotilla.broker.api.metadata.MetadataApi;
-import io.flotilla.broker.api.metadata.WatchSink;
+import io.flotilla.broker.request.api.metadata.MetadataApi;
+import io.flotilla.broker.request.api.metadata.WatchSink;
 import io.flotilla.client.internal.routing.MetadataUpdate;
 import io.flotilla.client.internal.routing.WatchTransport;
 import io.flotilla.client.internal.rpc.Views;

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.rpc;
 
-import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.gateway.admin.QueueAdminApi;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.QueuesServiceGrpc;

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.rpc;
 
-import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.consume.ConsumeSession;
 import io.flotilla.gateway.publish.PendingTransact;

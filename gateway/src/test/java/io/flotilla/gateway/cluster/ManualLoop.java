@@ -1,6 +1,6 @@
 package io.flotilla.gateway.cluster;
 
-import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.model.time.Clock;
 import java.util.Comparator;
 import java.util.PriorityQueue;

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchCommand;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;

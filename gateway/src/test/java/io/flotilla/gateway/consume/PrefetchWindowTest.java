@@ -2,7 +2,7 @@ package io.flotilla.gateway.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.share.Receipt;
+import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import java.util.List;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.flotilla.broker.api.kv.KvRouter;
 import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
+import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
-import io.flotilla.broker.kv.KvLimits;
-import io.flotilla.broker.network.CallMemory;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.request.api.kv.KvRouter;
+import io.flotilla.broker.request.network.CallMemory;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.model.call.CallContext;

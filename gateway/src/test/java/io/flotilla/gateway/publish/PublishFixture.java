@@ -2,9 +2,9 @@ package io.flotilla.gateway.publish;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.api.data.ProducerIdSource;
-import io.flotilla.broker.network.MemoryBudget;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.request.api.data.ProducerIdSource;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.client.internal.batch.ProduceResult;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;

@@ -3,7 +3,7 @@ package io.flotilla.gateway.publish;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.api.transaction.TransactAttempts;
+import io.flotilla.broker.request.api.transaction.TransactAttempts;
 import io.flotilla.gateway.publish.PublishFixture.Sent;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;

@@ -3,10 +3,10 @@ package io.flotilla.gateway.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.api.share.ShareRouter;
-import io.flotilla.broker.network.MemoryBudget;
-import io.flotilla.broker.security.Authorizer;
-import io.flotilla.broker.share.Receipt;
+import io.flotilla.broker.coordinator.share.core.Receipt;
+import io.flotilla.broker.request.api.share.ShareRouter;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.cluster.TopicResolver;

@@ -3,7 +3,7 @@ package io.flotilla.gateway.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.SystemClock;

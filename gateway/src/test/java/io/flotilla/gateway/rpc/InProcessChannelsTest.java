@@ -2,8 +2,8 @@ package io.flotilla.gateway.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.rpc.BatchesResponse;
-import io.flotilla.broker.rpc.BatchesResponseMarshaller;
+import io.flotilla.broker.request.rpc.BatchesResponse;
+import io.flotilla.broker.request.rpc.BatchesResponseMarshaller;
 import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;

@@ -1,6 +1,6 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.TopicReference;
+import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.security.AclsImage;

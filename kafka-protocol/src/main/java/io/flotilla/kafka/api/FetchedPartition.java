@@ -1,9 +1,9 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.data.PollParams;
-import io.flotilla.broker.log.segment.LogSlice;
-import io.flotilla.broker.partition.Partition;
-import io.flotilla.broker.partition.request.FetchResult;
+import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.request.FetchResult;
+import io.flotilla.broker.request.api.data.PollParams;
+import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.record.SliceReader;
 import io.flotilla.kafka.record.StoredRecords;

@@ -1,12 +1,12 @@
 package io.flotilla.kafka.api;
 
 import com.google.common.base.CaseFormat;
-import io.flotilla.broker.group.classic.ClassicState;
-import io.flotilla.broker.group.classic.Generation;
-import io.flotilla.broker.group.request.ClassicView;
-import io.flotilla.broker.group.request.GroupDescription;
-import io.flotilla.broker.group.request.ListedGroup;
-import io.flotilla.broker.group.request.TopicPartitions;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicState;
+import io.flotilla.broker.coordinator.group.core.classic.Generation;
+import io.flotilla.broker.coordinator.group.core.request.ClassicView;
+import io.flotilla.broker.coordinator.group.core.request.GroupDescription;
+import io.flotilla.broker.coordinator.group.core.request.ListedGroup;
+import io.flotilla.broker.coordinator.group.core.request.TopicPartitions;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;

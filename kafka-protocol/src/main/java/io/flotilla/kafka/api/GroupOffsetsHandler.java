@@ -1,11 +1,11 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.group.GroupSettings;
-import io.flotilla.broker.group.request.FetchedOffset;
-import io.flotilla.broker.group.request.NamedPartitions;
-import io.flotilla.broker.group.request.NamedTopic;
-import io.flotilla.broker.group.request.OffsetCommit;
-import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.coordinator.group.core.GroupSettings;
+import io.flotilla.broker.coordinator.group.core.request.FetchedOffset;
+import io.flotilla.broker.coordinator.group.core.request.NamedPartitions;
+import io.flotilla.broker.coordinator.group.core.request.NamedTopic;
+import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
+import io.flotilla.broker.coordinator.group.core.request.OffsetResult;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;

@@ -1,6 +1,6 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.admin.ConfigLengths;
+import io.flotilla.broker.request.api.admin.ConfigLengths;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.GroupConfigKey;

@@ -1,7 +1,7 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.log.segment.DecompressionLimit;
-import io.flotilla.broker.partition.request.RecordRules;
+import io.flotilla.broker.replication.partition.request.RecordRules;
+import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.BatchView;

@@ -1,8 +1,8 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.data.FetchApi;
-import io.flotilla.broker.api.data.ProduceApi;
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.api.data.FetchApi;
+import io.flotilla.broker.request.api.data.ProduceApi;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;

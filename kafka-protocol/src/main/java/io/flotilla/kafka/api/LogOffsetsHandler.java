@@ -1,6 +1,6 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.data.OffsetsApi;
+import io.flotilla.broker.request.api.data.OffsetsApi;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;

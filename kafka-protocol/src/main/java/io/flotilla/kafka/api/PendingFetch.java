@@ -1,13 +1,13 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.TopicReference;
-import io.flotilla.broker.api.data.FetchApi;
-import io.flotilla.broker.log.segment.LogReaders;
-import io.flotilla.broker.log.segment.LogSlice;
-import io.flotilla.broker.log.segment.ReadClass;
-import io.flotilla.broker.partition.request.CommittedLog;
-import io.flotilla.broker.partition.request.FetchParams;
-import io.flotilla.broker.partition.request.FetchResult;
+import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.FetchParams;
+import io.flotilla.broker.replication.partition.request.FetchResult;
+import io.flotilla.broker.request.api.TopicReference;
+import io.flotilla.broker.request.api.data.FetchApi;
+import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.broker.storage.segment.LogSlice;
+import io.flotilla.broker.storage.segment.ReadClass;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;

@@ -1,10 +1,10 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.network.CallMemory;
-import io.flotilla.broker.queue.AcquireResult;
-import io.flotilla.broker.queue.ShareLogReader;
-import io.flotilla.broker.share.AcquireParams;
-import io.flotilla.broker.share.Acquisition;
+import io.flotilla.broker.coordinator.share.AcquireResult;
+import io.flotilla.broker.coordinator.share.ShareLogReader;
+import io.flotilla.broker.coordinator.share.core.AcquireParams;
+import io.flotilla.broker.coordinator.share.core.Acquisition;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.kafka.record.AcquiredBatchReader;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;

@@ -1,6 +1,6 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.proto.v1.TopicRef;
 import java.util.LinkedHashMap;

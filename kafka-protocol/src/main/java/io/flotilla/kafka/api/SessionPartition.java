@@ -1,8 +1,8 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.TopicReference;
-import io.flotilla.broker.api.data.PartitionWatch;
-import io.flotilla.broker.partition.Partition;
+import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.request.api.TopicReference;
+import io.flotilla.broker.request.api.data.PartitionWatch;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;

@@ -4,9 +4,9 @@ import static org.apache.kafka.common.requests.ShareRequestMetadata.FINAL_EPOCH;
 import static org.apache.kafka.common.requests.ShareRequestMetadata.INITIAL_EPOCH;
 
 import com.google.common.collect.Maps;
-import io.flotilla.broker.group.GroupRequestValidation;
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.kafka.api.ShareSessionCache.Key;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.model.call.CallContext;

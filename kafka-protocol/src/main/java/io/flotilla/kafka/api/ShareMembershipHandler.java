@@ -1,10 +1,10 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.group.request.TopicPartitions;
+import io.flotilla.broker.coordinator.group.core.request.TopicPartitions;
+import io.flotilla.broker.coordinator.share.core.ShareHeartbeat;
+import io.flotilla.broker.coordinator.share.core.ShareMember;
+import io.flotilla.broker.coordinator.share.core.ShareMembers;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.share.ShareHeartbeat;
-import io.flotilla.broker.share.ShareMember;
-import io.flotilla.broker.share.ShareMembers;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;

@@ -1,7 +1,7 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.share.LockAction;
-import io.flotilla.broker.share.RangeAck;
+import io.flotilla.broker.coordinator.share.core.LockAction;
+import io.flotilla.broker.coordinator.share.core.RangeAck;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.List;

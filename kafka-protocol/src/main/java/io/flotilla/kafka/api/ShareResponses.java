@@ -1,7 +1,7 @@
 package io.flotilla.kafka.api;
 
 import com.google.common.primitives.Shorts;
-import io.flotilla.broker.share.Acquisition;
+import io.flotilla.broker.coordinator.share.core.Acquisition;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.error.FlotillaError;

@@ -1,6 +1,6 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.id.PartitionId;
 import java.util.LinkedHashSet;

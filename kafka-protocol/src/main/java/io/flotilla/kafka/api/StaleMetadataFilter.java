@@ -1,6 +1,6 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.metadata.IsolationDetector;
+import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;

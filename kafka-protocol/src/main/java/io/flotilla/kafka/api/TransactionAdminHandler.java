@@ -1,13 +1,13 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.api.data.ProducersApi;
-import io.flotilla.broker.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.coordinator.runtime.InternalTopic;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
+import io.flotilla.broker.coordinator.transaction.core.Transaction;
+import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
+import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState.Phase;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.transaction.Participants;
-import io.flotilla.broker.transaction.Transaction;
-import io.flotilla.broker.transaction.TransactionalIdState;
-import io.flotilla.broker.transaction.TransactionalIdState.Phase;
+import io.flotilla.broker.request.api.data.ProducersApi;
+import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;

@@ -1,12 +1,12 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.group.GroupSettings;
-import io.flotilla.broker.group.request.NamedTopic;
-import io.flotilla.broker.group.request.OffsetCommit;
-import io.flotilla.broker.transaction.Enlistment;
-import io.flotilla.broker.transaction.Participants;
-import io.flotilla.broker.transaction.ProducerIdAndEpoch;
-import io.flotilla.broker.transaction.TransactionCore;
+import io.flotilla.broker.coordinator.group.core.GroupSettings;
+import io.flotilla.broker.coordinator.group.core.request.NamedTopic;
+import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
+import io.flotilla.broker.coordinator.transaction.core.Enlistment;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
+import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
+import io.flotilla.broker.coordinator.transaction.core.TransactionCore;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;

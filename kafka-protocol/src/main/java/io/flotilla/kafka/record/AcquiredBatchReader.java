@@ -1,11 +1,11 @@
 package io.flotilla.kafka.record;
 
-import io.flotilla.broker.log.segment.CorruptLogException;
-import io.flotilla.broker.log.segment.LogSlice;
-import io.flotilla.broker.log.segment.LogTruncatedException;
-import io.flotilla.broker.queue.AcquireResult;
-import io.flotilla.broker.queue.ShareLogReader;
-import io.flotilla.broker.share.Acquisition;
+import io.flotilla.broker.coordinator.share.AcquireResult;
+import io.flotilla.broker.coordinator.share.ShareLogReader;
+import io.flotilla.broker.coordinator.share.core.Acquisition;
+import io.flotilla.broker.storage.segment.CorruptLogException;
+import io.flotilla.broker.storage.segment.LogSlice;
+import io.flotilla.broker.storage.segment.LogTruncatedException;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

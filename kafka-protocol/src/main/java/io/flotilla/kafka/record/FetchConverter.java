@@ -1,6 +1,6 @@
 package io.flotilla.kafka.record;
 
-import io.flotilla.broker.log.segment.DecompressionLimit;
+import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;

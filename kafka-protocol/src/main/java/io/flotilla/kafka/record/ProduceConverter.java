@@ -1,6 +1,6 @@
 package io.flotilla.kafka.record;
 
-import io.flotilla.broker.log.segment.DecompressionLimit;
+import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;

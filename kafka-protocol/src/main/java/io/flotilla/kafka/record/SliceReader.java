@@ -1,9 +1,9 @@
 package io.flotilla.kafka.record;
 
-import io.flotilla.broker.log.segment.CorruptLogException;
-import io.flotilla.broker.log.segment.LogSlice;
-import io.flotilla.broker.log.segment.LogTruncatedException;
-import io.flotilla.broker.log.segment.VerifiedSlice;
+import io.flotilla.broker.storage.segment.CorruptLogException;
+import io.flotilla.broker.storage.segment.LogSlice;
+import io.flotilla.broker.storage.segment.LogTruncatedException;
+import io.flotilla.broker.storage.segment.VerifiedSlice;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -1,6 +1,6 @@
 package io.flotilla.kafka.record;
 
-import io.flotilla.broker.log.segment.LogSlice;
+import io.flotilla.broker.storage.segment.LogSlice;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;

@@ -1,7 +1,7 @@
 package io.flotilla.kafka.rpc;
 
-import io.flotilla.broker.network.MemoryBudget;
-import io.flotilla.broker.rpc.ListenerOptions;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.netty.buffer.ByteBuf;

@@ -1,6 +1,6 @@
 package io.flotilla.kafka.rpc;
 
-import io.flotilla.broker.network.FileRegionGate;
+import io.flotilla.broker.request.network.FileRegionGate;
 import io.flotilla.kafka.api.KafkaContext;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;

@@ -2,10 +2,10 @@ package io.flotilla.kafka.rpc;
 
 import com.google.common.base.Ascii;
 import com.google.common.primitives.Ints;
-import io.flotilla.broker.network.ClientSecurity;
-import io.flotilla.broker.network.MemoryBudget;
-import io.flotilla.broker.network.SliceFileRegion;
-import io.flotilla.broker.security.ClientQuotas;
+import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.network.SliceFileRegion;
+import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.kafka.api.KafkaApis;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.api.PendingResponse;

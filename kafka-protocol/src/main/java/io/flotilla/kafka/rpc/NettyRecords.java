@@ -1,7 +1,7 @@
 package io.flotilla.kafka.rpc;
 
-import io.flotilla.broker.log.segment.LogSlice;
-import io.flotilla.broker.network.SliceFileRegion;
+import io.flotilla.broker.request.network.SliceFileRegion;
+import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.kafka.record.StoredRecords;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;

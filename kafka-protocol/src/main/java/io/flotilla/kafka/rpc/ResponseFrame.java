@@ -1,6 +1,6 @@
 package io.flotilla.kafka.rpc;
 
-import io.flotilla.broker.network.SliceFileRegion;
+import io.flotilla.broker.request.network.SliceFileRegion;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;

@@ -1,8 +1,8 @@
 package io.flotilla.kafka.rpc;
 
-import io.flotilla.broker.network.ClientSecurity;
-import io.flotilla.broker.security.Authenticator;
-import io.flotilla.broker.security.Identity;
+import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.broker.request.security.Identity;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.error.ErrorCode;

@@ -1,7 +1,7 @@
 package io.flotilla.kafka.rpc;
 
-import io.flotilla.broker.security.Authenticator;
-import io.flotilla.broker.security.Identity;
+import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.broker.request.security.Identity;
 import io.flotilla.model.security.ScramCredential;
 import io.flotilla.model.security.ScramMechanism;
 import java.security.GeneralSecurityException;

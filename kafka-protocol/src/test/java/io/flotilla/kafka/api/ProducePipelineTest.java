@@ -2,7 +2,7 @@ package io.flotilla.kafka.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.time.SystemClock;

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.network.ClientSecurity;
-import io.flotilla.broker.security.Authenticator;
-import io.flotilla.broker.security.Authorizer;
-import io.flotilla.broker.security.ClientQuotas;
-import io.flotilla.broker.security.Identity;
-import io.flotilla.broker.security.TokenVerifier;
+import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.broker.request.security.ClientQuotas;
+import io.flotilla.broker.request.security.Identity;
+import io.flotilla.broker.request.security.TokenVerifier;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.Replay;

@@ -6,8 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.security.Authenticator;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.Replay;
 import io.flotilla.model.image.MetadataImage;

@@ -1,9 +1,9 @@
 package io.flotilla.server.backup;
 
 import com.google.common.io.Closer;
-import io.flotilla.broker.log.directory.InvalidLogDirectoryException;
-import io.flotilla.broker.log.directory.StoppedDirectory;
-import io.flotilla.broker.log.disk.FileDisk;
+import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;
+import io.flotilla.broker.storage.directory.StoppedDirectory;
+import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.quorum.raft.storage.DurableFiles;

@@ -1,6 +1,6 @@
 package io.flotilla.server.backup;
 
-import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;

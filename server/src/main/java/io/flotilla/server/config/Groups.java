@@ -1,7 +1,7 @@
 package io.flotilla.server.config;
 
-import io.flotilla.broker.group.GroupSettings;
-import io.flotilla.broker.group.classic.ClassicSettings;
+import io.flotilla.broker.coordinator.group.core.GroupSettings;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicSettings;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 package io.flotilla.server.config;
 
-import io.flotilla.broker.security.Authenticator;
+import io.flotilla.broker.request.security.Authenticator;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package io.flotilla.server.config;
 
-import io.flotilla.broker.kv.KvSettings;
+import io.flotilla.broker.coordinator.kv.core.KvSettings;
 
 /**
  * The settings of the key-value store.

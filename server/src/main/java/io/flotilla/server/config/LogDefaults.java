@@ -1,7 +1,7 @@
 package io.flotilla.server.config;
 
-import io.flotilla.broker.log.CompactionRules;
-import io.flotilla.broker.log.TimestampBounds;
+import io.flotilla.broker.storage.CompactionRules;
+import io.flotilla.broker.storage.TimestampBounds;
 import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.server.config.NodeConfig.Setting;

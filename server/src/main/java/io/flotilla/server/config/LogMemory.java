@@ -1,6 +1,6 @@
 package io.flotilla.server.config;
 
-import io.flotilla.broker.log.producer.ProducerStateBudget;
+import io.flotilla.broker.storage.producer.ProducerStateBudget;
 
 /** The heap that all logs of a broker share, for producer state and for segment indexes. */
 public record LogMemory(ProducerStateBudget.Settings producers, long indexBytes) {

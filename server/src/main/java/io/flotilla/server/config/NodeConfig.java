@@ -1,6 +1,6 @@
 package io.flotilla.server.config;
 
-import io.flotilla.broker.clock.BrokerClock;
+import io.flotilla.broker.membership.clock.BrokerClock;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;

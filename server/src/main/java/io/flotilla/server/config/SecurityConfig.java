@@ -1,8 +1,8 @@
 package io.flotilla.server.config;
 
 import com.google.common.base.Splitter;
-import io.flotilla.broker.security.Authenticator;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.client.internal.security.StoreFile;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerRegistration;

@@ -1,6 +1,6 @@
 package io.flotilla.server.config;
 
-import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
 import java.io.IOException;

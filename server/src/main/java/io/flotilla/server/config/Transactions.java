@@ -1,7 +1,7 @@
 package io.flotilla.server.config;
 
-import io.flotilla.broker.api.InternalTopicCreator;
-import io.flotilla.broker.transaction.TransactionSettings;
+import io.flotilla.broker.coordinator.transaction.core.TransactionSettings;
+import io.flotilla.broker.request.api.InternalTopicCreator;
 
 /**
  * The settings of this node's transaction coordinator.

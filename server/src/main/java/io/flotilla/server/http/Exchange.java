@@ -2,11 +2,11 @@ package io.flotilla.server.http;
 
 import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.network.CallMemory;
-import io.flotilla.broker.network.ClientSecurity;
-import io.flotilla.broker.network.MemoryBudget;
-import io.flotilla.broker.security.Authenticator;
-import io.flotilla.broker.security.Identity;
+import io.flotilla.broker.request.network.CallMemory;
+import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.broker.request.security.Identity;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -1,8 +1,8 @@
 package io.flotilla.server.http;
 
 import com.google.common.collect.Iterators;
-import io.flotilla.broker.network.ClientSecurity;
-import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.model.time.Clock;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;

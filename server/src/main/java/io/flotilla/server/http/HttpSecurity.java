@@ -1,6 +1,6 @@
 package io.flotilla.server.http;
 
-import io.flotilla.broker.network.ClientSecurity;
+import io.flotilla.broker.request.network.ClientSecurity;
 import io.flotilla.model.time.Clock;
 import io.netty.channel.Channel;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package io.flotilla.server.http;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.model.error.ErrorCode;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;

@@ -1,9 +1,9 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.api.data.RequestEvents;
-import io.flotilla.broker.log.disk.SyncWatch;
-import io.flotilla.broker.log.segment.LogCorruption;
-import io.flotilla.broker.partition.context.PartitionListener;
+import io.flotilla.broker.replication.partition.context.PartitionListener;
+import io.flotilla.broker.request.api.data.RequestEvents;
+import io.flotilla.broker.storage.disk.SyncWatch;
+import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.time.Clock;

@@ -1,6 +1,6 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.clock.BrokerClock;
+import io.flotilla.broker.membership.clock.BrokerClock;
 import java.util.Map;
 
 /** A broker's clock skew, and whether it has paused expiry because of its clock. Thread-safe. */

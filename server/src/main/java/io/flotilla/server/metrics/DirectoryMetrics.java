@@ -1,8 +1,8 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.log.directory.DirectoryUsage;
-import io.flotilla.broker.log.directory.LogDirectory;
-import io.flotilla.broker.log.file.ScrubReport;
+import io.flotilla.broker.storage.directory.DirectoryUsage;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.file.ScrubReport;
 import io.flotilla.model.disk.DiskException;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.log.disk.DiskProbe;
+import io.flotilla.broker.storage.disk.DiskProbe;
 import java.util.List;
 import java.util.Map;
 

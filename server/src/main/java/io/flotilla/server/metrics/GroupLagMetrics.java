@@ -1,9 +1,9 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.api.group.GroupLag;
-import io.flotilla.broker.api.group.GroupLagCollector;
-import io.flotilla.broker.api.share.ShareLag;
-import io.flotilla.broker.api.share.ShareLagCollector;
+import io.flotilla.broker.request.api.group.GroupLag;
+import io.flotilla.broker.request.api.group.GroupLagCollector;
+import io.flotilla.broker.request.api.share.ShareLag;
+import io.flotilla.broker.request.api.share.ShareLagCollector;
 import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

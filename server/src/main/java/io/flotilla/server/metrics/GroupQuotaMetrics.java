@@ -1,6 +1,6 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.group.GroupQuota;
+import io.flotilla.broker.coordinator.group.core.GroupQuota;
 
 /** The usage and limits of this broker's group coordinator. Thread-safe. */
 public final class GroupQuotaMetrics implements MetricGroup {

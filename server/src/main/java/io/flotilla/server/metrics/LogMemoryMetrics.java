@@ -1,7 +1,7 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.log.producer.ProducerStateBudget;
-import io.flotilla.broker.log.segment.IndexBudget;
+import io.flotilla.broker.storage.producer.ProducerStateBudget;
+import io.flotilla.broker.storage.segment.IndexBudget;
 
 /** The heap that the broker's logs use for producer state and indexes. Thread-safe. */
 public record LogMemoryMetrics(ProducerStateBudget producers, IndexBudget indexes) implements MetricGroup {

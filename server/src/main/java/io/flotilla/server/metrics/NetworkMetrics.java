@@ -1,9 +1,9 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.api.metadata.WatchManager;
-import io.flotilla.broker.network.ClientTransport;
-import io.flotilla.broker.network.ConnectionQuotas;
-import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.request.api.metadata.WatchManager;
+import io.flotilla.broker.request.network.ClientTransport;
+import io.flotilla.broker.request.network.ConnectionQuotas;
+import io.flotilla.broker.request.network.MemoryBudget;
 
 /** The usage and limits of a broker's client connections, streams, watches and memory. */
 public record NetworkMetrics(ClientTransport transport, ConnectionQuotas connections, WatchManager watch)

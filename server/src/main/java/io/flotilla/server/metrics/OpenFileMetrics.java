@@ -1,6 +1,6 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.log.disk.OpenFileCache;
+import io.flotilla.broker.storage.disk.OpenFileCache;
 
 /** The broker's cache of open log files. Thread-safe. */
 public final class OpenFileMetrics implements MetricGroup {

@@ -1,9 +1,9 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.partition.Partition;
-import io.flotilla.broker.partition.context.PartitionStatus;
-import io.flotilla.broker.partition.context.PartitionStatus.Role;
-import io.flotilla.broker.replica.ReplicaRegistry;
+import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
+import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.model.image.MetadataImage;
 import java.util.Map;
 import java.util.TreeMap;

@@ -2,10 +2,10 @@ package io.flotilla.server.metrics;
 
 import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
 import io.flotilla.broker.coordinator.transaction.TransactionOutcomes;
-import io.flotilla.broker.transaction.EndedTransaction;
-import io.flotilla.broker.transaction.Transaction;
-import io.flotilla.broker.transaction.TransactionQuota;
-import io.flotilla.broker.transaction.TransactionalIdState;
+import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
+import io.flotilla.broker.coordinator.transaction.core.Transaction;
+import io.flotilla.broker.coordinator.transaction.core.TransactionQuota;
+import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.model.time.Clock;
 import java.util.List;
 import java.util.Locale;

@@ -1,14 +1,14 @@
 package io.flotilla.server.security;
 
-import io.flotilla.broker.network.ClientSecurity;
-import io.flotilla.broker.network.OptionalTls;
-import io.flotilla.broker.network.TlsDetector;
-import io.flotilla.broker.rpc.PeerChannelOptions;
-import io.flotilla.broker.security.AuditLog;
-import io.flotilla.broker.security.Authenticator;
-import io.flotilla.broker.security.Authorizer;
-import io.flotilla.broker.security.ClientQuotas;
-import io.flotilla.broker.security.TokenVerifier;
+import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.network.OptionalTls;
+import io.flotilla.broker.request.network.TlsDetector;
+import io.flotilla.broker.request.rpc.PeerChannelOptions;
+import io.flotilla.broker.request.security.AuditLog;
+import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.broker.request.security.ClientQuotas;
+import io.flotilla.broker.request.security.TokenVerifier;
 import io.flotilla.client.internal.rpc.JvmNameResolverProvider;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;

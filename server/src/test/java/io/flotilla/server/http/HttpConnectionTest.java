@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;

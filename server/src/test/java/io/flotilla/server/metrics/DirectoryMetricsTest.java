@@ -2,16 +2,16 @@ package io.flotilla.server.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.log.LogConfig;
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.log.directory.DirectorySettings;
-import io.flotilla.broker.log.directory.LogDirectory;
-import io.flotilla.broker.log.disk.FileDisk;
-import io.flotilla.broker.log.disk.OpenFileCache;
-import io.flotilla.broker.log.scrub.LogScrubber;
-import io.flotilla.broker.log.scrub.ReplicaComparator;
-import io.flotilla.broker.log.scrub.ScrubScheduler;
-import io.flotilla.broker.log.segment.LogCorruption;
+import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.directory.DirectorySettings;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.disk.FileDisk;
+import io.flotilla.broker.storage.disk.OpenFileCache;
+import io.flotilla.broker.storage.scrub.LogScrubber;
+import io.flotilla.broker.storage.scrub.ReplicaComparator;
+import io.flotilla.broker.storage.scrub.ScrubScheduler;
+import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;

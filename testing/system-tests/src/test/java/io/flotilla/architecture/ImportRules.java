@@ -130,13 +130,13 @@ final class ImportRules {
 
     static final ArchRule ADAPTERS_USE_THE_REQUEST_LAYER = noClasses()
             .that()
-            .resideInAnyPackage("io.flotilla.broker.rpc..", "io.flotilla.gateway..", "io.flotilla.kafka..")
+            .resideInAnyPackage("io.flotilla.broker.request.rpc..", "io.flotilla.gateway..", "io.flotilla.kafka..")
             .and()
-            .resideOutsideOfPackage("io.flotilla.broker.rpc.replication..")
+            .resideOutsideOfPackage("io.flotilla.broker.request.rpc.replication..")
             .should()
             .dependOnClassesThat()
-            .haveFullyQualifiedName("io.flotilla.broker.partition.Partition")
-            .because("every client protocol must pass through broker.api");
+            .haveFullyQualifiedName("io.flotilla.broker.replication.partition.Partition")
+            .because("every client protocol must pass through broker.request.api");
 
     /** An allowlist, so that the runtime cannot import a coordinator that is added later either. */
     static final ArchRule COORDINATOR_RUNTIME_KNOWS_NO_FEATURE = classes()
@@ -151,15 +151,16 @@ final class ImportRules {
                     "org.slf4j..",
                     "io.flotilla.model..",
                     "io.flotilla.broker.coordinator.runtime..",
-                    "io.flotilla.broker.log..",
-                    "io.flotilla.broker.metadata..",
-                    "io.flotilla.broker.partition..")
+                    "io.flotilla.broker.storage..",
+                    "io.flotilla.broker.loop..",
+                    "io.flotilla.broker.membership.metadata..",
+                    "io.flotilla.broker.replication.partition..")
             .because("every coordinator shares the runtime, and plugs in through CoordinatorStateMachine");
 
     static final ArchRule FILES_BEHIND_THE_DISK_PORT = noClasses()
             .that()
             .resideOutsideOfPackages(
-                    "io.flotilla.broker.log.disk", // the real Disk
+                    "io.flotilla.broker.storage.disk", // the real Disk
                     "io.flotilla.quorum.raft..", // Ratis keeps its own files
                     "io.flotilla.client.internal.security", // reads key stores and tokens
                     "io.flotilla.server..", // reads server.properties, checks directories before start
@@ -195,8 +196,8 @@ final class ImportRules {
             .resideInAnyPackage(
                     "io.flotilla.model.image..",
                     "io.flotilla.model.delta..",
-                    "io.flotilla.broker.isr..",
-                    "io.flotilla.broker.log..")
+                    "io.flotilla.broker.replication.isr..",
+                    "io.flotilla.broker.storage..")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.flotilla.proto..", "com.google.protobuf..")
@@ -226,13 +227,13 @@ final class ImportRules {
                         "io.flotilla.bench.drive",
                         "io.flotilla.chaos.workload",
                         "io.flotilla.broker.peer",
-                        "io.flotilla.broker.fetcher",
-                        "io.flotilla.broker.registration",
-                        "io.flotilla.broker.metadata")
+                        "io.flotilla.broker.replication.fetcher",
+                        "io.flotilla.broker.membership.registration",
+                        "io.flotilla.broker.membership.metadata")
                 .anyMatch(root -> isUnder(root, packageName));
         return packageName.startsWith("io.flotilla.proto.")
                 || (packageName + ".").contains(".rpc.")
-                || isUnder("io.flotilla.broker.network", packageName)
+                || isUnder("io.flotilla.broker.request.network", packageName)
                 || isUnder("io.flotilla.model.wire", packageName)
                 || (adapterPackage && outermostName(type).startsWith("Grpc"))
                 || isUnder("io.flotilla.server", packageName)

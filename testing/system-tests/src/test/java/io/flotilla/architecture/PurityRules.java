@@ -28,11 +28,12 @@ final class PurityRules {
             "io.flotilla.quorum.command",
             "io.flotilla.quorum.placement",
             "io.flotilla.quorum.liveness",
-            "io.flotilla.broker.isr",
-            "io.flotilla.broker.group",
-            "io.flotilla.broker.share",
-            "io.flotilla.broker.kv",
-            "io.flotilla.broker.transaction");
+            "io.flotilla.broker.replication.isr",
+            "io.flotilla.broker.storage.truncation",
+            "io.flotilla.broker.coordinator.group.core",
+            "io.flotilla.broker.coordinator.share.core",
+            "io.flotilla.broker.coordinator.kv.core",
+            "io.flotilla.broker.coordinator.transaction.core");
 
     private static final Set<String> JAVA_BASE = Set.of(
             "java.lang",
@@ -133,10 +134,10 @@ final class PurityRules {
     private static boolean mayPersist(String origin, String target) {
         return Stream.of(
                                 "io.flotilla.quorum.command",
-                                "io.flotilla.broker.group",
-                                "io.flotilla.broker.kv",
-                                "io.flotilla.broker.share",
-                                "io.flotilla.broker.transaction",
+                                "io.flotilla.broker.coordinator.group.core",
+                                "io.flotilla.broker.coordinator.kv.core",
+                                "io.flotilla.broker.coordinator.share.core",
+                                "io.flotilla.broker.coordinator.transaction.core",
                                 "io.flotilla.model.wire")
                         .anyMatch(root -> isUnder(root, origin))
                 && (target.startsWith("io.flotilla.proto.") || target.startsWith("com.google.protobuf"));
@@ -173,7 +174,7 @@ final class PurityRules {
 
     /** Subscription patterns are matched with RE2, which is deterministic. */
     private static boolean mayMatch(String origin, String target) {
-        return isUnder("io.flotilla.broker.group", origin) && target.startsWith("com.google.re2j");
+        return isUnder("io.flotilla.broker.coordinator.group.core", origin) && target.startsWith("com.google.re2j");
     }
 
     private static boolean isUnseededRandom(JavaAccess<?> access) {

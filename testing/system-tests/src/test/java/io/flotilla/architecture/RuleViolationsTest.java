@@ -41,23 +41,23 @@ class RuleViolationsTest {
     void packageCycleIsRejected() throws IOException {
         assertRejected(
                 ImportRules.NO_PACKAGE_CYCLES,
-                "package io.flotilla.broker.log; public class Log { io.flotilla.broker.rpc.Rpc rpc; }",
-                "package io.flotilla.broker.rpc; public class Rpc { io.flotilla.broker.log.Log log; }");
+                "package io.flotilla.broker.storage; public class Log { io.flotilla.broker.request.rpc.Rpc rpc; }",
+                "package io.flotilla.broker.request.rpc; public class Rpc { io.flotilla.broker.storage.Log log; }");
     }
 
     @Test
     void adapterThatImportsPartitionIsRejected() throws IOException {
         assertRejected(
                 ImportRules.ADAPTERS_USE_THE_REQUEST_LAYER,
-                "package io.flotilla.broker.rpc.data; class Stream { io.flotilla.broker.partition.Partition log; }");
+                "package io.flotilla.broker.request.rpc.data; class Stream { io.flotilla.broker.replication.partition.Partition log; }");
     }
 
     @Test
     void coordinatorRuntimeThatImportsASpecificCoordinatorIsRejected() throws IOException {
         assertRejected(
                 ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE,
-                "package io.flotilla.broker.queue; public class Queue {}",
-                "package io.flotilla.broker.coordinator.runtime; class Shard { io.flotilla.broker.queue.Queue q; }");
+                "package io.flotilla.broker.coordinator.share; public class Queue {}",
+                "package io.flotilla.broker.coordinator.runtime; class Shard { io.flotilla.broker.coordinator.share.Queue q; }");
     }
 
     @Test
@@ -70,29 +70,29 @@ class RuleViolationsTest {
         assertRejected(
                 ImportRules.MODULE_LAYERS,
                 "package io.flotilla.quorum.command; public class Command {}",
-                "package io.flotilla.broker.log; class Log { io.flotilla.quorum.command.Command command; }");
+                "package io.flotilla.broker.storage; class Log { io.flotilla.quorum.command.Command command; }");
     }
 
     @Test
     void clientThatImportsTheBrokerIsRejected() throws IOException {
         assertRejected(
                 ImportRules.MODULE_LAYERS,
-                "package io.flotilla.broker.log; public class Log {}",
-                "package io.flotilla.client; class Reader { io.flotilla.broker.log.Log log; }");
+                "package io.flotilla.broker.storage; public class Log {}",
+                "package io.flotilla.client; class Reader { io.flotilla.broker.storage.Log log; }");
     }
 
     @Test
     void metricsLibraryInTheBrokerIsRejected() throws IOException {
         assertRejected(
                 ImportRules.METRICS_IN_ONE_PACKAGE,
-                "package io.flotilla.broker.log; class Flusher { io.prometheus.metrics.model.snapshots.Unit unit; }");
+                "package io.flotilla.broker.storage; class Flusher { io.prometheus.metrics.model.snapshots.Unit unit; }");
     }
 
     @Test
     void kafkaClassInTheBrokerIsRejected() throws IOException {
         assertRejected(
                 ImportRules.KAFKA_IN_ONE_MODULE,
-                "package io.flotilla.broker.api; class Api { org.apache.kafka.common.Uuid id; }");
+                "package io.flotilla.broker.request.api; class Api { org.apache.kafka.common.Uuid id; }");
     }
 
     @Test
@@ -114,8 +114,8 @@ class RuleViolationsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "package io.flotilla.broker.partition; class Partition { io.grpc.Status status; }",
-                "package io.flotilla.broker.fetcher; class Fetcher { io.grpc.Channel channel; }",
+                "package io.flotilla.broker.replication.partition; class Partition { io.grpc.Status status; }",
+                "package io.flotilla.broker.replication.fetcher; class Fetcher { io.grpc.Channel channel; }",
                 "package io.flotilla.client; class Reader { io.netty.buffer.ByteBuf bytes; }"
             })
     void grpcOutsideAdaptersIsRejected(String source) throws IOException {
@@ -126,16 +126,16 @@ class RuleViolationsTest {
     void grpcInAdaptersIsAccepted() throws IOException {
         assertAccepted(
                 ImportRules.GRPC_AT_THE_EDGE,
-                "package io.flotilla.broker.rpc.data; class Adapter { io.grpc.Status status; }",
-                "package io.flotilla.broker.rpc; class FetchService { io.grpc.Status status; }",
-                "package io.flotilla.broker.fetcher; class GrpcTransport { class Call { io.grpc.Status status; } }",
-                "package io.flotilla.broker.fetcher; class Fetcher {}");
+                "package io.flotilla.broker.request.rpc.data; class Adapter { io.grpc.Status status; }",
+                "package io.flotilla.broker.request.rpc; class FetchService { io.grpc.Status status; }",
+                "package io.flotilla.broker.replication.fetcher; class GrpcTransport { class Call { io.grpc.Status status; } }",
+                "package io.flotilla.broker.replication.fetcher; class Fetcher {}");
     }
 
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "package io.flotilla.broker.log; class Log { java.nio.file.Path path; }",
+                "package io.flotilla.broker.storage; class Log { java.nio.file.Path path; }",
                 "package io.flotilla.model.disk; class Disk { java.nio.channels.FileChannel channel; }",
                 "package io.flotilla.client; class Cache { Object open() { return new java.io.File(\"x\"); } }"
             })
@@ -154,7 +154,7 @@ class RuleViolationsTest {
                 "class A { Object o = java.util.concurrent.CompletableFuture.runAsync(() -> {}); }"
             })
     void threadCreationOutsideWiringIsRejected(String type) throws IOException {
-        assertRejected(ImportRules.THREADS_FROM_WIRING, "package io.flotilla.broker.partition; " + type);
+        assertRejected(ImportRules.THREADS_FROM_WIRING, "package io.flotilla.broker.replication.partition; " + type);
     }
 
     @Test
@@ -163,7 +163,7 @@ class RuleViolationsTest {
                 ImportRules.THREADS_FROM_WIRING,
                 "package io.flotilla.server; class Node { Thread thread = new Thread(() -> {}); }",
                 "package io.flotilla.client; class ClientWiring { Thread thread = new Thread(() -> {}); }",
-                "package io.flotilla.broker.partition; class Loop { java.util.concurrent.Executor given; }");
+                "package io.flotilla.broker.replication.partition; class Loop { java.util.concurrent.Executor given; }");
     }
 
     @ParameterizedTest
@@ -201,7 +201,7 @@ class RuleViolationsTest {
     void printingInTheBrokerIsRejected() throws IOException {
         assertRejected(
                 ImportRules.STDOUT_ONLY_IN_COMMANDS,
-                "package io.flotilla.broker.log; class Log { void print() { System.out.println(); } }");
+                "package io.flotilla.broker.storage; class Log { void print() { System.out.println(); } }");
     }
 
     @ParameterizedTest
@@ -217,7 +217,8 @@ class RuleViolationsTest {
             })
     void impureTypeInPureCodeIsRejected(String field) throws IOException {
         assertRejected(
-                PurityRules.ONLY_ALLOWED_TYPES, "package io.flotilla.broker.isr; class Leader { " + field + "; }");
+                PurityRules.ONLY_ALLOWED_TYPES,
+                "package io.flotilla.broker.replication.isr; class Leader { " + field + "; }");
     }
 
     @Test
@@ -231,7 +232,7 @@ class RuleViolationsTest {
     void subpackagesOfPurePackagesArePure() throws IOException {
         assertRejected(
                 PurityRules.ONLY_ALLOWED_TYPES,
-                "package io.flotilla.broker.isr.leader; class State { Thread thread; }");
+                "package io.flotilla.broker.replication.isr.leader; class State { Thread thread; }");
     }
 
     @Test

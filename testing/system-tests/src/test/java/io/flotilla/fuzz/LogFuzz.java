@@ -1,15 +1,15 @@
 package io.flotilla.fuzz;
 
-import io.flotilla.broker.log.FlushTask;
-import io.flotilla.broker.log.LogConfig;
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.log.directory.DirectorySettings;
-import io.flotilla.broker.log.directory.InvalidLogDirectoryException;
-import io.flotilla.broker.log.directory.LogDirectory;
-import io.flotilla.broker.log.dump.LogDump;
-import io.flotilla.broker.log.dump.LogVerification;
-import io.flotilla.broker.log.producer.ProducerLimits;
-import io.flotilla.broker.log.segment.CorruptLogException;
+import io.flotilla.broker.storage.FlushTask;
+import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.directory.DirectorySettings;
+import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.dump.LogDump;
+import io.flotilla.broker.storage.dump.LogVerification;
+import io.flotilla.broker.storage.producer.ProducerLimits;
+import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;

@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator.group;
 
-import io.flotilla.broker.group.request.ListedGroup;
+import io.flotilla.broker.coordinator.group.core.request.ListedGroup;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 

@@ -1,17 +1,17 @@
 package io.flotilla.broker.coordinator.group;
 
+import io.flotilla.broker.coordinator.group.core.Decision;
+import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.group.core.GroupCore;
+import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.broker.coordinator.group.core.GroupTopics;
+import io.flotilla.broker.coordinator.group.core.request.ListedGroup;
+import io.flotilla.broker.coordinator.group.core.request.MemberStreamId;
+import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
-import io.flotilla.broker.group.Decision;
-import io.flotilla.broker.group.EventTime;
-import io.flotilla.broker.group.GroupCore;
-import io.flotilla.broker.group.GroupQuota;
-import io.flotilla.broker.group.GroupTopics;
-import io.flotilla.broker.group.request.ListedGroup;
-import io.flotilla.broker.group.request.MemberStreamId;
-import io.flotilla.broker.group.request.TransactionRef;
-import io.flotilla.broker.share.ShareDecision;
-import io.flotilla.broker.share.ShareGroups;
+import io.flotilla.broker.coordinator.share.core.ShareDecision;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;

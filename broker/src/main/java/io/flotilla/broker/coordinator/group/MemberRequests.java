@@ -1,12 +1,12 @@
 package io.flotilla.broker.coordinator.group;
 
+import io.flotilla.broker.coordinator.group.core.Decision;
+import io.flotilla.broker.coordinator.group.core.request.Assignment;
+import io.flotilla.broker.coordinator.group.core.request.Heartbeat;
+import io.flotilla.broker.coordinator.group.core.request.JoinParams;
+import io.flotilla.broker.coordinator.group.core.request.MemberStreamId;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
-import io.flotilla.broker.group.Decision;
-import io.flotilla.broker.group.request.Assignment;
-import io.flotilla.broker.group.request.Heartbeat;
-import io.flotilla.broker.group.request.JoinParams;
-import io.flotilla.broker.group.request.MemberStreamId;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
 import java.util.function.Consumer;
 import org.slf4j.Logger;

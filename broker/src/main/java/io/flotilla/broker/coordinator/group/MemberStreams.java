@@ -1,7 +1,7 @@
 package io.flotilla.broker.coordinator.group;
 
-import io.flotilla.broker.group.request.Assignment;
-import io.flotilla.broker.group.request.MemberNotification;
+import io.flotilla.broker.coordinator.group.core.request.Assignment;
+import io.flotilla.broker.coordinator.group.core.request.MemberNotification;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.List;

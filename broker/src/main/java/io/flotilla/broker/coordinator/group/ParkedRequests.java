@@ -1,8 +1,8 @@
 package io.flotilla.broker.coordinator.group;
 
-import io.flotilla.broker.group.classic.ClassicResponse;
-import io.flotilla.broker.group.request.MemberNotification;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicResponse;
+import io.flotilla.broker.coordinator.group.core.request.MemberNotification;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
 import java.util.List;
 import java.util.Map;

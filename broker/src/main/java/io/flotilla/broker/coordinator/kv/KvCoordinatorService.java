@@ -1,18 +1,18 @@
 package io.flotilla.broker.coordinator.kv;
 
+import io.flotilla.broker.coordinator.kv.core.KeyRange;
+import io.flotilla.broker.coordinator.kv.core.Keys;
+import io.flotilla.broker.coordinator.kv.core.KvCaller;
+import io.flotilla.broker.coordinator.kv.core.KvSettings;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
 import io.flotilla.broker.coordinator.runtime.InternalTopic;
-import io.flotilla.broker.kv.KeyRange;
-import io.flotilla.broker.kv.Keys;
-import io.flotilla.broker.kv.KvCaller;
-import io.flotilla.broker.kv.KvSettings;
-import io.flotilla.broker.log.directory.SpaceUse;
-import io.flotilla.broker.metadata.MetadataChange;
-import io.flotilla.broker.metadata.MetadataListener;
-import io.flotilla.broker.partition.request.ResultCallback;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.broker.storage.directory.SpaceUse;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -1,10 +1,10 @@
 package io.flotilla.broker.coordinator.kv;
 
+import io.flotilla.broker.coordinator.kv.core.KvCore;
+import io.flotilla.broker.coordinator.kv.core.KvSettings;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
 import io.flotilla.broker.coordinator.runtime.ShardLog;
-import io.flotilla.broker.kv.KvCore;
-import io.flotilla.broker.kv.KvSettings;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;

@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator.kv;
 
-import io.flotilla.broker.kv.KeyRange;
+import io.flotilla.broker.coordinator.kv.core.KeyRange;
 import io.flotilla.model.error.FlotillaError;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.partition.loop.Loop;
-import io.flotilla.broker.partition.request.AppendCallback;
-import io.flotilla.broker.partition.request.AppendResult;
+import io.flotilla.broker.loop.Loop;
+import io.flotilla.broker.replication.partition.request.AppendCallback;
+import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;

@@ -1,7 +1,7 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.partition.loop.Loop;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.loop.Loop;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
 import org.jspecify.annotations.Nullable;
 

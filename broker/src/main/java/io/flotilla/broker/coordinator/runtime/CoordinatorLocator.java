@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.partition.context.BrokerEndpoints;
+import io.flotilla.broker.replication.partition.context.BrokerEndpoints;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.CoordinatorRecord;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.metadata.MetadataChange;
-import io.flotilla.broker.metadata.MetadataListener;
-import io.flotilla.broker.partition.loop.Loop;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.loop.Loop;
+import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;

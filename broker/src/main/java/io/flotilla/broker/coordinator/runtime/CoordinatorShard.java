@@ -1,9 +1,9 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.log.directory.SpaceUse;
-import io.flotilla.broker.partition.loop.Loop;
-import io.flotilla.broker.partition.loop.LoopMember;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.loop.Loop;
+import io.flotilla.broker.loop.LoopMember;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.storage.directory.SpaceUse;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;

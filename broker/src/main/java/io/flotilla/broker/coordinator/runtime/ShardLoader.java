@@ -1,10 +1,10 @@
 package io.flotilla.broker.coordinator.runtime;
 
 import io.flotilla.broker.coordinator.runtime.ShardLog.CommittedBatches;
-import io.flotilla.broker.log.scrub.StoredBatchCheck;
-import io.flotilla.broker.partition.loop.Loop;
-import io.flotilla.broker.partition.request.LogBounds;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.loop.Loop;
+import io.flotilla.broker.replication.partition.request.LogBounds;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.storage.scrub.StoredBatchCheck;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.BatchCheck;

@@ -1,9 +1,9 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.log.directory.SpaceUse;
-import io.flotilla.broker.partition.request.AppendCallback;
-import io.flotilla.broker.partition.request.LogBounds;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.AppendCallback;
+import io.flotilla.broker.replication.partition.request.LogBounds;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.storage.directory.SpaceUse;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import java.nio.ByteBuffer;

@@ -1,13 +1,13 @@
 package io.flotilla.broker.coordinator.transaction;
 
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
-import io.flotilla.broker.metadata.Backoff;
-import io.flotilla.broker.metadata.ControlLoop;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
+import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.peer.TransactionPeers;
-import io.flotilla.broker.transaction.EndedTransaction;
-import io.flotilla.broker.transaction.Participants;
-import io.flotilla.broker.transaction.TransactionSerde;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;

@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator.transaction;
 
-import io.flotilla.broker.transaction.EndedTransaction;
+import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,13 +1,13 @@
 package io.flotilla.broker.coordinator.transaction;
 
+import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
 import io.flotilla.broker.coordinator.transaction.TransactionOutcomes.Cause;
-import io.flotilla.broker.group.EventTime;
-import io.flotilla.broker.transaction.EndedTransaction;
-import io.flotilla.broker.transaction.TransactionCore;
-import io.flotilla.broker.transaction.TransactionDecision;
-import io.flotilla.broker.transaction.TransactionErrors;
+import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
+import io.flotilla.broker.coordinator.transaction.core.TransactionCore;
+import io.flotilla.broker.coordinator.transaction.core.TransactionDecision;
+import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;

@@ -2,13 +2,13 @@ package io.flotilla.broker.coordinator.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.clock.CapturedLog;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorFixture.Member;
+import io.flotilla.broker.coordinator.group.core.Decision;
+import io.flotilla.broker.coordinator.group.core.GroupSettings;
+import io.flotilla.broker.coordinator.group.core.request.FetchedOffset;
+import io.flotilla.broker.coordinator.group.core.request.OffsetResult;
 import io.flotilla.broker.coordinator.runtime.Response;
-import io.flotilla.broker.group.Decision;
-import io.flotilla.broker.group.GroupSettings;
-import io.flotilla.broker.group.request.FetchedOffset;
-import io.flotilla.broker.group.request.OffsetResult;
+import io.flotilla.broker.membership.clock.CapturedLog;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;

@@ -3,9 +3,9 @@ package io.flotilla.broker.coordinator.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.broker.coordinator.kv.core.KvSettings;
 import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
-import io.flotilla.broker.kv.KvSettings;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.AcquireLock;

@@ -3,8 +3,8 @@ package io.flotilla.broker.coordinator.runtime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.partition.loop.LoopSettings;
-import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.loop.LoopSettings;
+import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.CoordinatorRecord;

@@ -1,11 +1,11 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.metadata.Cluster;
-import io.flotilla.broker.metadata.MetadataChange;
-import io.flotilla.broker.metadata.MetadataListener;
-import io.flotilla.broker.partition.loop.LoopSettings;
-import io.flotilla.broker.partition.loop.PartitionLoop;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.loop.LoopSettings;
+import io.flotilla.broker.loop.PartitionLoop;
+import io.flotilla.broker.membership.metadata.Cluster;
+import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;

@@ -3,10 +3,10 @@ package io.flotilla.broker.coordinator.runtime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.partition.loop.LoopSettings;
-import io.flotilla.broker.partition.loop.PartitionLoop;
-import io.flotilla.broker.partition.request.AppendCallback;
-import io.flotilla.broker.partition.request.AppendResult;
+import io.flotilla.broker.loop.LoopSettings;
+import io.flotilla.broker.loop.PartitionLoop;
+import io.flotilla.broker.replication.partition.request.AppendCallback;
+import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.CoordinatorRecord;

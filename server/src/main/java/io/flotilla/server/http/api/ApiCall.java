@@ -2,7 +2,7 @@ package io.flotilla.server.http.api;
 
 import com.google.common.primitives.Longs;
 import com.google.protobuf.Message;
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;

@@ -1,12 +1,12 @@
 package io.flotilla.server.http.api;
 
-import io.flotilla.broker.api.admin.AdminApi;
-import io.flotilla.broker.api.group.GroupApi;
-import io.flotilla.broker.api.metadata.MetadataApi;
-import io.flotilla.broker.api.share.ShareAdminApi;
-import io.flotilla.broker.api.transaction.TransactionAdminApi;
-import io.flotilla.broker.api.transaction.TransactionApi;
-import io.flotilla.broker.network.MemoryBudget;
+import io.flotilla.broker.request.api.admin.AdminApi;
+import io.flotilla.broker.request.api.group.GroupApi;
+import io.flotilla.broker.request.api.metadata.MetadataApi;
+import io.flotilla.broker.request.api.share.ShareAdminApi;
+import io.flotilla.broker.request.api.transaction.TransactionAdminApi;
+import io.flotilla.broker.request.api.transaction.TransactionApi;
+import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.gateway.admin.QueueAdminApi;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;

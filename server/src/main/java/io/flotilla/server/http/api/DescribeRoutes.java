@@ -1,7 +1,7 @@
 package io.flotilla.server.http.api;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.flotilla.broker.security.Authorizer;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;

@@ -1,8 +1,8 @@
 package io.flotilla.server.http.api;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.network.CallMemory;
-import io.flotilla.broker.security.ClientQuotas;
+import io.flotilla.broker.request.network.CallMemory;
+import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

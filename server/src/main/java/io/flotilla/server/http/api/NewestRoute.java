@@ -1,6 +1,6 @@
 package io.flotilla.server.http.api;
 
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.gateway.consume.EncodedRecord;
 import io.flotilla.gateway.consume.ResponseSink;
 import io.flotilla.gateway.consume.StreamSession;

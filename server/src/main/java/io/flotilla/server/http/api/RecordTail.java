@@ -1,7 +1,7 @@
 package io.flotilla.server.http.api;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.gateway.consume.ResponseSink;
 import io.flotilla.gateway.consume.StreamSession;
 import io.flotilla.model.error.FlotillaError;

@@ -1,8 +1,8 @@
 package io.flotilla.sim.check;
 
-import io.flotilla.broker.isr.LeaderState;
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.isr.LeaderState;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.fault;
 
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.fault.FailoverTwice.Roles;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.fault;
 
-import io.flotilla.broker.isr.LeaderState;
+import io.flotilla.broker.replication.isr.LeaderState;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Node;

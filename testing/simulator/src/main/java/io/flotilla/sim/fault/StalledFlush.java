@@ -1,6 +1,6 @@
 package io.flotilla.sim.fault;
 
-import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.node.Drive;

@@ -1,14 +1,14 @@
 package io.flotilla.sim.group;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.group.classic.ClassicJoin;
-import io.flotilla.broker.group.classic.ClassicMember;
-import io.flotilla.broker.group.classic.ClassicResponse;
-import io.flotilla.broker.group.classic.ClassicSync;
-import io.flotilla.broker.group.classic.Generation;
-import io.flotilla.broker.group.classic.MemberIdentity;
-import io.flotilla.broker.group.request.NamedTopic;
-import io.flotilla.broker.group.request.OffsetCommit;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicJoin;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicMember;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicResponse;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicSync;
+import io.flotilla.broker.coordinator.group.core.classic.Generation;
+import io.flotilla.broker.coordinator.group.core.classic.MemberIdentity;
+import io.flotilla.broker.coordinator.group.core.request.NamedTopic;
+import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;

@@ -1,8 +1,8 @@
 package io.flotilla.sim.group;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.group.classic.ClassicMember;
-import io.flotilla.broker.group.classic.Generation;
+import io.flotilla.broker.coordinator.group.core.classic.ClassicMember;
+import io.flotilla.broker.coordinator.group.core.classic.Generation;
 import io.flotilla.sim.check.Violation;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,9 +1,9 @@
 package io.flotilla.sim.group;
 
-import io.flotilla.broker.group.request.Assignment;
-import io.flotilla.broker.group.request.ConsumerHeartbeat;
-import io.flotilla.broker.group.request.NamedPartitions;
-import io.flotilla.broker.group.request.NamedTopic;
+import io.flotilla.broker.coordinator.group.core.request.Assignment;
+import io.flotilla.broker.coordinator.group.core.request.ConsumerHeartbeat;
+import io.flotilla.broker.coordinator.group.core.request.NamedPartitions;
+import io.flotilla.broker.coordinator.group.core.request.NamedTopic;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.client.ClientContext;

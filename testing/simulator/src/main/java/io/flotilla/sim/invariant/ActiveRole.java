@@ -1,6 +1,6 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.partition.context.PartitionStatus.Role;
+import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.sim.check.ReplicaView;
 import java.util.Optional;

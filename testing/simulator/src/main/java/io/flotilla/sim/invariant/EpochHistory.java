@@ -1,7 +1,7 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.log.LeaderEpochCache.EpochEntry;
-import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.storage.LeaderEpochCache.EpochEntry;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.EventChanges;

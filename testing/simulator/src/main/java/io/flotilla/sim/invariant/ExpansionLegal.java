@@ -1,6 +1,6 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.isr.LeaderState;
+import io.flotilla.broker.replication.isr.LeaderState;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
@@ -68,7 +68,8 @@ public final class ExpansionLegal implements Predicate, RunObserver {
         Leadership leadership = new Leadership(partition, leader.leaderEpoch());
         epochStarts.putIfAbsent(leadership, leader.epochStart());
         Map<Integer, Long> runs = seenBrokerEpochs.computeIfAbsent(leadership, first -> new TreeMap<>());
-        for (io.flotilla.broker.isr.ReplicaView member : leader.committed().replicas()) {
+        for (io.flotilla.broker.replication.isr.ReplicaView member :
+                leader.committed().replicas()) {
             runs.merge(member.brokerId(), leader.followerBrokerEpoch(member.brokerId()), Math::max);
         }
     }

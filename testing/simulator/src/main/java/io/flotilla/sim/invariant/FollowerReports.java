@@ -1,7 +1,7 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;

@@ -1,9 +1,9 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.isr.CommittedPartition;
-import io.flotilla.broker.isr.LeaderState;
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.isr.CommittedPartition;
+import io.flotilla.broker.replication.isr.LeaderState;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.sim.check.ClusterView;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.model.image.Replica;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.EventChanges;

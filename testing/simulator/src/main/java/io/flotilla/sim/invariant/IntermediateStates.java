@@ -1,6 +1,6 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.isr.CommittedPartition;
+import io.flotilla.broker.replication.isr.CommittedPartition;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.sim.check.AckedRecord;

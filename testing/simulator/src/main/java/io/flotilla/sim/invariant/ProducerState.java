@@ -1,7 +1,7 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.log.producer.SequenceCheckResult;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.producer.SequenceCheckResult;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.record.BatchRegion;

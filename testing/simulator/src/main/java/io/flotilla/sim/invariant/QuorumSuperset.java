@@ -1,6 +1,6 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.isr.LeaderState;
+import io.flotilla.broker.replication.isr.LeaderState;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.sim.check.ClusterView;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.LogTransactions;
 import io.flotilla.sim.check.PartitionHistory;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.TopicImage;

@@ -1,7 +1,7 @@
 package io.flotilla.sim.kv;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.record.RecordReader;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.node;
 
-import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.node;
 
-import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Crc32c;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.node;
 
-import io.flotilla.broker.partition.loop.PartitionLoop;
+import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.sim.world.OsProcess;
 
 /** Simulates a partition loop's thread: schedules an iteration shortly after the loop has work. */

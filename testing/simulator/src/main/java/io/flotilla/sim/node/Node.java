@@ -1,7 +1,7 @@
 package io.flotilla.sim.node;
 
-import io.flotilla.broker.partition.request.DeleteRecordsParams;
-import io.flotilla.broker.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.node;
 
-import io.flotilla.broker.log.producer.ProducerStateBudget;
+import io.flotilla.broker.storage.producer.ProducerStateBudget;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.ServerProperties;

@@ -1,7 +1,7 @@
 package io.flotilla.sim.node;
 
-import io.flotilla.broker.partition.replication.ReplicaRequest;
-import io.flotilla.broker.partition.replication.ReplicaRequestSender;
+import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
+import io.flotilla.broker.replication.partition.replication.ReplicaRequestSender;
 import io.flotilla.model.id.PartitionId;
 import java.util.function.BiConsumer;
 

@@ -1,10 +1,10 @@
 package io.flotilla.sim.node;
 
-import io.flotilla.broker.isr.LeaderState;
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.log.segment.LogCorruption;
-import io.flotilla.broker.partition.Partition;
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.isr.LeaderState;
+import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.MetadataImage;

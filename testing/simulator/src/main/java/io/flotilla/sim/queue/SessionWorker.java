@@ -1,9 +1,9 @@
 package io.flotilla.sim.queue;
 
-import io.flotilla.broker.queue.AcquireResult;
-import io.flotilla.broker.share.AcquireParams;
-import io.flotilla.broker.share.LockAction;
-import io.flotilla.broker.share.RangeAck;
+import io.flotilla.broker.coordinator.share.AcquireResult;
+import io.flotilla.broker.coordinator.share.core.AcquireParams;
+import io.flotilla.broker.coordinator.share.core.LockAction;
+import io.flotilla.broker.coordinator.share.core.RangeAck;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.queue;
 
-import io.flotilla.broker.share.Receipt;
+import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

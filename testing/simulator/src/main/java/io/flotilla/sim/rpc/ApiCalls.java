@@ -1,7 +1,7 @@
 package io.flotilla.sim.rpc;
 
-import io.flotilla.broker.api.group.GroupApi;
-import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.broker.request.api.group.GroupApi;
+import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.StatusErrors;

@@ -1,11 +1,11 @@
 package io.flotilla.sim.rpc;
 
-import io.flotilla.broker.api.data.DataPath;
-import io.flotilla.broker.api.data.ProduceApi;
-import io.flotilla.broker.partition.request.AppendCallback;
-import io.flotilla.broker.partition.request.AppendRequest;
-import io.flotilla.broker.partition.request.AppendResult;
-import io.flotilla.broker.rpc.ServiceBuilder;
+import io.flotilla.broker.replication.partition.request.AppendCallback;
+import io.flotilla.broker.replication.partition.request.AppendRequest;
+import io.flotilla.broker.replication.partition.request.AppendResult;
+import io.flotilla.broker.request.api.data.DataPath;
+import io.flotilla.broker.request.api.data.ProduceApi;
+import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.kafka.record.FetchConverter;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.rpc;
 
-import io.flotilla.broker.network.CallMemory;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.grpc.Attributes;
 import io.grpc.ForwardingServerCall;
@@ -13,7 +13,9 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Tracks the memory that StreamService calls hold, in place of {@code broker.network}, which is not simulated. */
+/**
+ * Tracks the memory that StreamService calls hold, in place of {@code broker.request.network}, which is not simulated.
+ */
 public final class StreamMemory implements ServerInterceptor {
     private final Consumer<String> onViolation;
     private int retainedRequests;

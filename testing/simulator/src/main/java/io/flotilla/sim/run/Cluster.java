@@ -1,7 +1,7 @@
 package io.flotilla.sim.run;
 
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.sim.check.ChangeCollector;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.run;
 
-import io.flotilla.broker.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;

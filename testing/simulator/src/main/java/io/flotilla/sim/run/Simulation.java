@@ -1,7 +1,7 @@
 package io.flotilla.sim.run;
 
-import io.flotilla.broker.replica.LogManager;
-import io.flotilla.broker.replica.ReplicaManager;
+import io.flotilla.broker.replication.replica.LogManager;
+import io.flotilla.broker.replication.replica.ReplicaManager;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.sim.check.EventChanges;

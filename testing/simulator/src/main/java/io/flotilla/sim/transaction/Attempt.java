@@ -1,6 +1,6 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.transaction.ProducerIdAndEpoch;
+import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.model.id.PartitionId;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,10 +1,10 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.group.request.TransactionRef;
-import io.flotilla.broker.transaction.Participants;
-import io.flotilla.broker.transaction.ProducerIdAndEpoch;
-import io.flotilla.broker.transaction.Transaction;
-import io.flotilla.broker.transaction.TransactionalIdState;
+import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
+import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
+import io.flotilla.broker.coordinator.transaction.core.Transaction;
+import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.sim.check.CommittedLogs;
 import java.util.Collections;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.transaction.TransactionalIdState;
+import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.TransactionMarker;

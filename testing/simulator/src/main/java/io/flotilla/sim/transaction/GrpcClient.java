@@ -1,7 +1,7 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.transaction.ProducerIdAndEpoch;
-import io.flotilla.broker.transaction.TransactionSerde;
+import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
+import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.InitTransactionsRequest;
 import io.flotilla.proto.v1.TransactionServiceGrpc;

@@ -1,9 +1,9 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.api.transaction.KafkaTransactionApi;
-import io.flotilla.broker.transaction.Participants;
-import io.flotilla.broker.transaction.ProducerIdAndEpoch;
-import io.flotilla.broker.transaction.TransactionCore;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
+import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
+import io.flotilla.broker.coordinator.transaction.core.TransactionCore;
+import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.proto.v1.ProduceRequest;

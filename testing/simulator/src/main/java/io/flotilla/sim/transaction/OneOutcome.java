@@ -1,7 +1,7 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.group.request.TransactionRef;
-import io.flotilla.broker.transaction.Participants;
+import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.TransactionMarker;

@@ -2,7 +2,7 @@ package io.flotilla.sim.transaction;
 
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.transaction.ProducerIdAndEpoch;
+import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;

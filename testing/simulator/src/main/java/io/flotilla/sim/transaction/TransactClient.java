@@ -1,6 +1,6 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.transaction.TransactionSerde;
+import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.InitTransactionsRequest;

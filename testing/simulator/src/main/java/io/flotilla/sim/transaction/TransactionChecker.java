@@ -1,12 +1,12 @@
 package io.flotilla.sim.transaction;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.broker.group.request.TransactionRef;
-import io.flotilla.broker.transaction.EndedTransaction;
-import io.flotilla.broker.transaction.Participants;
-import io.flotilla.broker.transaction.ProducerIdAndEpoch;
-import io.flotilla.broker.transaction.TransactionSerde;
-import io.flotilla.broker.transaction.TransactionalIdState;
+import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
+import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
+import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
+import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
+import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;

@@ -2,8 +2,8 @@ package io.flotilla.sim.transaction;
 
 import com.google.common.primitives.Longs;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.broker.transaction.Participants;
-import io.flotilla.broker.transaction.ProducerIdAndEpoch;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
+import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;

@@ -1,11 +1,11 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.group.request.ConsumerHeartbeat;
-import io.flotilla.broker.group.request.NamedTopic;
-import io.flotilla.broker.group.request.OffsetCommit;
-import io.flotilla.broker.transaction.Enlistment;
-import io.flotilla.broker.transaction.Participants;
-import io.flotilla.broker.transaction.TransactionSerde;
+import io.flotilla.broker.coordinator.group.core.request.ConsumerHeartbeat;
+import io.flotilla.broker.coordinator.group.core.request.NamedTopic;
+import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
+import io.flotilla.broker.coordinator.transaction.core.Enlistment;
+import io.flotilla.broker.coordinator.transaction.core.Participants;
+import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.world;
 
-import io.flotilla.broker.metadata.ControlLoop;
+import io.flotilla.broker.loop.ControlLoop;
 import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 

@@ -3,7 +3,7 @@ package io.flotilla.sim.invariant;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.log.PartitionLog;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.sim.check.Violation;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -1,14 +1,14 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.isr.CommittedPartition;
-import io.flotilla.broker.isr.IsrSettings;
-import io.flotilla.broker.isr.LeaderStart;
-import io.flotilla.broker.isr.LeaderState;
-import io.flotilla.broker.isr.ReplicaReport;
-import io.flotilla.broker.isr.ReplicaView;
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.partition.context.PartitionStatus;
-import io.flotilla.broker.partition.context.PartitionStatus.Role;
+import io.flotilla.broker.replication.isr.CommittedPartition;
+import io.flotilla.broker.replication.isr.IsrSettings;
+import io.flotilla.broker.replication.isr.LeaderStart;
+import io.flotilla.broker.replication.isr.LeaderState;
+import io.flotilla.broker.replication.isr.ReplicaReport;
+import io.flotilla.broker.replication.isr.ReplicaView;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.sim.check.NodeView;

@@ -3,7 +3,7 @@ package io.flotilla.sim.invariant;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.partition.context.PartitionStatus.Role;
+import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.sim.check.AckedRecord;

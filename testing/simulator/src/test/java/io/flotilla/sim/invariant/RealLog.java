@@ -1,9 +1,9 @@
 package io.flotilla.sim.invariant;
 
-import io.flotilla.broker.log.LogConfig;
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.log.directory.DirectorySettings;
-import io.flotilla.broker.log.directory.LogDirectory;
+import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.directory.DirectorySettings;
+import io.flotilla.broker.storage.directory.LogDirectory;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;

@@ -2,12 +2,12 @@ package io.flotilla.sim.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.log.FlushTask;
-import io.flotilla.broker.log.LogConfig;
-import io.flotilla.broker.log.PartitionLog;
-import io.flotilla.broker.log.directory.DirectorySettings;
-import io.flotilla.broker.log.directory.LogDirectory;
-import io.flotilla.broker.log.producer.ProducerLimits;
+import io.flotilla.broker.storage.FlushTask;
+import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.directory.DirectorySettings;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.producer.ProducerLimits;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;

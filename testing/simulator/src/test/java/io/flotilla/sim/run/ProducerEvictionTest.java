@@ -2,7 +2,7 @@ package io.flotilla.sim.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.log.producer.ProducerStateBudget;
+import io.flotilla.broker.storage.producer.ProducerStateBudget;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.sim.check.AckedRecord;

@@ -16,7 +16,7 @@ import static io.flotilla.sim.run.QueueFixture.values;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.share.Receipt;
+import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;

@@ -2,7 +2,7 @@ package io.flotilla.system.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.log.file.LogFileNames;
+import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.client.NewTopic;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;

@@ -18,9 +18,9 @@ import picocli.CommandLine;
 /** The verdicts on mutants that name a test, in a source tree with one class of the product. */
 @Tag("system")
 class MutantsCommandTest {
-    private static final String SOURCE = "broker/src/main/java/io/flotilla/broker/log/file/LogFileNames.java";
+    private static final String SOURCE = "broker/src/main/java/io/flotilla/broker/storage/file/LogFileNames.java";
     private static final String TESTS = """
-            package io.flotilla.broker.log.file;
+            package io.flotilla.broker.storage.file;
 
             import org.junit.jupiter.api.*;
 
@@ -45,7 +45,7 @@ class MutantsCommandTest {
     @BeforeEach
     void createSourceTree() throws IOException {
         write(SOURCE, Files.readString(Path.of("../..", SOURCE)));
-        write("broker/src/test/java/io/flotilla/broker/log/file/NamesTest.java", TESTS);
+        write("broker/src/test/java/io/flotilla/broker/storage/file/NamesTest.java", TESTS);
     }
 
     @ParameterizedTest

@@ -126,7 +126,7 @@ class MutantsTest {
 
     @Test
     void mutantClassesAreIsolatedFromTheOriginals() throws ReflectiveOperationException {
-        String file = "broker/src/main/java/io/flotilla/broker/isr/EpochEnd.java";
+        String file = "broker/src/main/java/io/flotilla/broker/storage/truncation/EpochEnd.java";
         Mutant mutant = Mutant.parse(
                 "test",
                 List.of(
@@ -138,11 +138,12 @@ class MutantsTest {
                         "+    public static final int NO_EPOCH = -2;"));
         try (MutantCompiler compiler = new MutantCompiler()) {
             MutantLoader loader = new MutantLoader(compiler.compile("test", SOURCES.changedFiles(mutant)));
-            Class<?> changed = loader.loadClass("io.flotilla.broker.isr.EpochEnd");
+            Class<?> changed = loader.loadClass("io.flotilla.broker.storage.truncation.EpochEnd");
             assertThat(changed.getField("NO_EPOCH").getInt(null)).isEqualTo(-2);
-            assertThat(loader.loadClass("io.flotilla.broker.isr.LeaderState").getClassLoader())
+            assertThat(loader.loadClass("io.flotilla.broker.replication.isr.LeaderState")
+                            .getClassLoader())
                     .isSameAs(loader);
-            assertThat(Class.forName("io.flotilla.broker.isr.EpochEnd")
+            assertThat(Class.forName("io.flotilla.broker.storage.truncation.EpochEnd")
                             .getField("NO_EPOCH")
                             .getInt(null))
                     .isEqualTo(-1);

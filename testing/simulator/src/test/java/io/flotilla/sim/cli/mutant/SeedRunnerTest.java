@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class SeedRunnerTest {
     private static final MutantSources SOURCES =
             new MutantSources(Path.of("../..").toAbsolutePath().normalize());
-    private static final String CLASS = "io.flotilla.broker.log.file.LogFileNames";
+    private static final String CLASS = "io.flotilla.broker.storage.file.LogFileNames";
     private static final String DIGITS = "    private static final int DIGITS = 20;";
     private static final String UNCHANGED = "00000000000000000007.log";
 

@@ -1,5 +1,0 @@
-/** Produce, fetch and offset requests: validation, partition lookup and dispatch. Must not know the transport. */
-@NullMarked
-package io.flotilla.broker.api.data;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Consumer group requests, their routing to coordinators, and consumer lag. Must not know the transport. */
-@NullMarked
-package io.flotilla.broker.api.group;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Forwards requests to the leader of the key-value store. */
-@NullMarked
-package io.flotilla.broker.api.kv;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The request layer of transactions: authorizes client requests, and connects coordinators with their participants.
- * Must not know gRPC transports.
- */
-@NullMarked
-package io.flotilla.broker.api.transaction;
-
-import org.jspecify.annotations.NullMarked;

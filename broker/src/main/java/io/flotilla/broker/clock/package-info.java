@@ -1,5 +1,0 @@
-/** Checks the wall clock against the monotonic clock and other brokers. Must not know what data expires. */
-@NullMarked
-package io.flotilla.broker.clock;
-
-import org.jspecify.annotations.NullMarked;

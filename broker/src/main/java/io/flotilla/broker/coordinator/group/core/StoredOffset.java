@@ -1,0 +1,11 @@
+package io.flotilla.broker.coordinator.group.core;
+
+import java.util.OptionalInt;
+
+/**
+ * The persistent state of a committed offset.
+ *
+ * @param commitTimeMs milliseconds since the Unix epoch
+ * @param retentionMs the least time to keep it after its commit; 0 if only offsets.retention.minutes applies
+ */
+record StoredOffset(long offset, OptionalInt leaderEpoch, String metadata, long commitTimeMs, long retentionMs) {}

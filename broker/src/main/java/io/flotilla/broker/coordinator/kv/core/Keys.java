@@ -1,0 +1,133 @@
+package io.flotilla.broker.coordinator.kv.core;
+
+import io.flotilla.proto.v1.KeyEvent;
+import io.flotilla.proto.v1.KeyValue;
+import java.util.Collections;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The current keys, indexed by lease and by lock. */
+public final class Keys {
+    /** The heap of a key's objects and index entries, besides its name and value. */
+    private static final int ENTRY_BYTES = 256;
+
+    final NavigableMap<String, KeyValue> byName = new TreeMap<>();
+
+    /** The part of {@link #byName} that is in the queues of locks. */
+    final NavigableMap<String, KeyValue> lockEntries = new TreeMap<>();
+
+    private final Map<Long, NavigableSet<String>> byLease = new TreeMap<>();
+
+    /** By lock name: the tokens by lease, and in order. */
+    private final Map<String, LockQueue> locks = new TreeMap<>();
+
+    private long bytes;
+    private long lockBytes;
+
+    private record LockQueue(NavigableMap<Long, Long> tokenByLease, NavigableSet<Long> tokens) {}
+
+    /** Appends a revision, so that later revisions sort later. */
+    static String sequential(String prefix, long revision) {
+        String digits = Long.toString(revision);
+        return prefix + "0".repeat(KvLimits.SEQUENCE_DIGITS - digits.length()) + digits;
+    }
+
+    /** The key of a place in a lock's queue. */
+    public static String lockKey(String name, long token) {
+        return sequential(name + "/", token);
+    }
+
+    static String lockName(String lockKey) {
+        return lockKey.substring(0, lockKey.length() - KvLimits.SEQUENCE_DIGITS - 1);
+    }
+
+    /** The name in the request that created the entry: without the suffix of a lock or a sequential put. */
+    static String requestedName(KeyValue entry) {
+        String key = entry.getKey();
+        if (entry.getLock()) {
+            return lockName(key);
+        }
+        int end = key.length() - KvLimits.SEQUENCE_DIGITS;
+        return end > 0 && key.endsWith(sequential("", entry.getCreateRevision())) ? key.substring(0, end) : key;
+    }
+
+    static long heapBytes(@Nullable KeyValue entry) {
+        return entry == null
+                ? 0
+                : (entry.getLock() ? 3L : 1L)
+                                * (ENTRY_BYTES + 2L * entry.getKey().length())
+                        + entry.getValue().size();
+    }
+
+    long heapBytes() {
+        return bytes;
+    }
+
+    long lockHeapBytes() {
+        return lockBytes;
+    }
+
+    /** Returns the entry that the event has replaced. */
+    @Nullable
+    KeyValue apply(KeyEvent event) {
+        KeyValue entry = event.getEntry();
+        KeyValue previous = event.getDeleted() ? byName.remove(entry.getKey()) : byName.put(entry.getKey(), entry);
+        if (previous != null) {
+            unindex(previous);
+        }
+        if (!event.getDeleted()) {
+            index(entry);
+        }
+        return previous;
+    }
+
+    private void index(KeyValue entry) {
+        bytes += heapBytes(entry);
+        if (entry.getLease() != 0) {
+            byLease.computeIfAbsent(entry.getLease(), lease -> new TreeSet<>()).add(entry.getKey());
+        }
+        if (entry.getLock()) {
+            lockBytes += heapBytes(entry);
+            lockEntries.put(entry.getKey(), entry);
+            LockQueue queue = locks.computeIfAbsent(
+                    lockName(entry.getKey()), name -> new LockQueue(new TreeMap<>(), new TreeSet<>()));
+            queue.tokenByLease().put(entry.getLease(), entry.getCreateRevision());
+            queue.tokens().add(entry.getCreateRevision());
+        }
+    }
+
+    private void unindex(KeyValue entry) {
+        bytes -= heapBytes(entry);
+        byLease.computeIfPresent(
+                entry.getLease(), (lease, keys) -> keys.remove(entry.getKey()) && keys.isEmpty() ? null : keys);
+        if (entry.getLock()) {
+            lockBytes -= heapBytes(entry);
+            lockEntries.remove(entry.getKey());
+            locks.computeIfPresent(lockName(entry.getKey()), (name, queue) -> {
+                queue.tokenByLease().remove(entry.getLease());
+                queue.tokens().remove(entry.getCreateRevision());
+                return queue.tokens().isEmpty() ? null : queue;
+            });
+        }
+    }
+
+    NavigableSet<String> ofLease(long lease) {
+        return byLease.getOrDefault(lease, Collections.emptyNavigableSet());
+    }
+
+    /** The token that holds the lock; 0 if it is free. */
+    long holder(String lock) {
+        LockQueue queue = locks.get(lock);
+        return queue == null ? 0 : queue.tokens().first();
+    }
+
+    /** The lease's token in the lock's queue; 0 if it has none. */
+    long token(String lock, long lease) {
+        LockQueue queue = locks.get(lock);
+        return queue == null ? 0 : queue.tokenByLease().getOrDefault(lease, 0L);
+    }
+}

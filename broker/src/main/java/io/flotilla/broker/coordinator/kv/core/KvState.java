@@ -1,0 +1,126 @@
+package io.flotilla.broker.coordinator.kv.core;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.proto.internal.v1.KvChange;
+import io.flotilla.proto.internal.v1.KvSnapshotChunk;
+import io.flotilla.proto.v1.KeyEvent;
+import io.flotilla.proto.v1.KeyValue;
+import io.flotilla.proto.v1.ListRequest;
+import io.flotilla.proto.v1.ListResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Everything that the log determines. Only records change it, whether they are replayed or new. */
+final class KvState {
+    final Keys keys = new Keys();
+    final Leases leases = new Leases();
+    final KvHistory history;
+
+    private long revision;
+    private boolean started;
+
+    /** Since when all keys are known; the replay of a trimmed log lacks some until its first snapshot is complete. */
+    private long completeSince = Long.MAX_VALUE;
+
+    private boolean snapshotStarted;
+
+    KvState(long historyBytesMax) {
+        this.history = new KvHistory(historyBytesMax);
+    }
+
+    long revision() {
+        return revision;
+    }
+
+    /** The oldest revision that a listing can show. */
+    long oldestListable() {
+        return Math.max(history.start(), Math.min(completeSince, revision));
+    }
+
+    void apply(KvChange change) {
+        startAt(change.getPreviousRevision());
+        revision = change.getRevision();
+        List<Optional<KeyValue>> replaced = new ArrayList<>(change.getEventsCount());
+        change.getEventsList().forEach(event -> replaced.add(Optional.ofNullable(keys.apply(event))));
+        if (change.hasGranted()) {
+            leases.byId.put(change.getGranted().getId(), change.getGranted());
+        }
+        leases.remove(change.getEndedLease());
+        history.add(change, replaced);
+    }
+
+    void apply(KvSnapshotChunk chunk) {
+        startAt(chunk.getRevision());
+        chunk.getEntriesList()
+                .forEach(entry ->
+                        keys.apply(KeyEvent.newBuilder().setEntry(entry).build()));
+        chunk.getLeasesList().forEach(lease -> leases.byId.put(lease.getId(), lease));
+        snapshotStarted |= chunk.getFirst();
+        if (chunk.getLast() && snapshotStarted) {
+            completeSince = Math.min(completeSince, revision);
+        }
+    }
+
+    private void startAt(long first) {
+        if (!started) {
+            started = true;
+            revision = first;
+            history.startAt(first);
+            completeSince = first == 0 ? 0 : Long.MAX_VALUE;
+        }
+    }
+
+    /** Whether the replayed records make up the whole store. */
+    boolean isComplete() {
+        return !started || completeSince != Long.MAX_VALUE;
+    }
+
+    /** Throws a FlotillaException unless the revision is between the oldest and the current one. */
+    void requireRevision(long wanted, long oldest) {
+        if (wanted < oldest) {
+            throw KvLimits.error(
+                    ErrorCode.REVISION_COMPACTED,
+                    "revision " + wanted + " is too old: the history, which kv.history.max.bytes limits, starts at "
+                            + oldest + "; start again from the current keys");
+        } else if (wanted > revision) {
+            throw KvLimits.invalid("revision " + wanted + " is ahead of the store's, " + revision
+                    + "; use a revision that this cluster has returned");
+        }
+    }
+
+    ListResponse list(ListRequest request, Predicate<String> mayRead) {
+        long at = request.getRevision() == 0 ? revision : request.getRevision();
+        requireRevision(at, oldestListable());
+        var range = new KeyRange(request.getPrefix(), true);
+        NavigableMap<String, Optional<KeyValue>> changed = history.entriesAt(at, range);
+        NavigableMap<String, KeyValue> current = request.getLocksOnly() ? keys.lockEntries : keys.byName;
+        int limit = request.getLimit() == 0 ? KvLimits.PAGE_ENTRIES_MAX : request.getLimit();
+        ListResponse.Builder page = ListResponse.newBuilder().setRevision(at);
+        int bytes = 0;
+        String key = request.getStartAfter().compareTo(range.key()) < 0
+                ? first(current.ceilingKey(range.key()), changed.ceilingKey(range.key()))
+                : first(current.higherKey(request.getStartAfter()), changed.higherKey(request.getStartAfter()));
+        for (; key != null && range.contains(key); key = first(current.higherKey(key), changed.higherKey(key))) {
+            KeyValue entry = changed.getOrDefault(key, Optional.ofNullable(current.get(key)))
+                    .orElse(null);
+            if (entry != null && (entry.getLock() || !request.getLocksOnly()) && mayRead.test(key)) {
+                if (page.getEntriesCount() == limit || bytes >= KvLimits.PAGE_BYTES) {
+                    return page.setMore(true).build();
+                }
+                KeyValue shown =
+                        request.getKeysOnly() ? entry.toBuilder().clearValue().build() : entry;
+                page.addEntries(shown);
+                bytes += shown.getSerializedSize();
+            }
+        }
+        return page.build();
+    }
+
+    private static @Nullable String first(@Nullable String a, @Nullable String b) {
+        return a == null || (b != null && b.compareTo(a) < 0) ? b : a;
+    }
+}

@@ -1,0 +1,215 @@
+package io.flotilla.broker.coordinator.share;
+
+import com.google.common.hash.Hashing;
+import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
+import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.share.core.ScannedRecord;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.coordinator.share.core.SharePartition;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.proto.internal.v1.DeadLetterSource;
+import io.flotilla.proto.internal.v1.DeadLetterSources;
+import io.flotilla.proto.internal.v1.ReadDeadLetters;
+import io.flotilla.proto.internal.v1.ReopenRecords;
+import io.flotilla.proto.internal.v1.ReopenedRecords;
+import io.flotilla.proto.internal.v1.ShareHead;
+import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.RedriveResponse;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+
+/** The two steps of a redrive that run on partition leaders. Futures fail with a FlotillaException. */
+public final class Redrives {
+    /** The expected size of a dead letter, which only decides how much is read at a time. */
+    private static final int LETTER_BYTES = 1_024;
+
+    private Redrives() {}
+
+    /** @param present those of the request's sources that the log still has */
+    private record Found(
+            List<ScannedRecord> records, Set<DeadLetterSource> present, long logStart, long readableEnd, long logEnd) {}
+
+    /** Reads which records the group's dead letters name. Counts all other records as skipped. */
+    public static CompletableFuture<DeadLetterSources> readSources(
+            SharePartitionManager partitions, String group, ReadDeadLetters request) {
+        return partitions.read(group, ShareGroups.partitionId(request.getFrom()), (reader, config) -> {
+            long end = reader.readableEnd();
+            long first =
+                    Math.max(request.getFrom().getOffset(), reader.log().view().logStart());
+            List<Long> offsets = LongStream.range(first, end)
+                    .limit(request.getMaxOffsets())
+                    .boxed()
+                    .toList();
+            ShareLogReader.Read read = reader.read(offsets, "", LETTER_BYTES, Integer.MAX_VALUE);
+            DeadLetterSources.Builder result = DeadLetterSources.newBuilder();
+            read.records().forEach(letter -> source(group, letter).ifPresent(result::addSources));
+            return result.setRange(RedriveResponse.newBuilder()
+                            .setFirstOffset(first)
+                            .setNextOffset(first + read.offsets())
+                            .setEndOffset(end)
+                            .setSkipped(read.offsets() - read.missing().size() - result.getSourcesCount()))
+                    .build();
+        });
+    }
+
+    private static Optional<DeadLetterSource> source(String group, ConsumedRecord.Builder letter) {
+        Map<String, String> headers = new TreeMap<>();
+        letter.getHeadersList().stream()
+                .filter(header -> header.getKey().startsWith(DeadLetterHeaders.PREFIX))
+                .forEach(
+                        header -> headers.put(header.getKey(), header.getValue().toStringUtf8()));
+        String topic = headers.getOrDefault(DeadLetterHeaders.TOPIC, "");
+        Integer partition = Ints.tryParse(headers.getOrDefault(DeadLetterHeaders.PARTITION, ""));
+        Long offset = Longs.tryParse(headers.getOrDefault(DeadLetterHeaders.OFFSET, ""));
+        if (!group.equals(headers.get(DeadLetterHeaders.GROUP))
+                || partition == null
+                || offset == null
+                || offset < 0
+                || TopicName.validate(topic).isPresent()) {
+            return Optional.empty();
+        }
+        DeadLetterSource.Builder source = DeadLetterSource.newBuilder();
+        if (headers.containsKey(DeadLetterHeaders.SOURCE_ID)) {
+            source.setSourceId(headers.get(DeadLetterHeaders.SOURCE_ID));
+        } else {
+            source.setFailedMs(letter.getTimestampMs());
+            if (!letter.getValue().isEmpty()) {
+                source.setValueHash(valueHash(letter));
+            }
+        }
+        Optional.ofNullable(Longs.tryParse(headers.getOrDefault(DeadLetterHeaders.GROUP_EPOCH, "")))
+                .ifPresent(source::setBaseEpoch);
+        return Optional.of(source.setLetterOffset(letter.getOffset())
+                .setTopic(topic)
+                .setPartition(partition)
+                .setOffset(offset)
+                .build());
+    }
+
+    private static long valueHash(ConsumedRecord.Builder record) {
+        return Hashing.sha256()
+                .hashBytes(record.getValue().asReadOnlyByteBuffer())
+                .asLong();
+    }
+
+    /**
+     * Reopens the finished records that the dead letters were made of, and reports those that the log no longer has.
+     */
+    public static CompletableFuture<ReopenedRecords> reopen(
+            SharePartitionManager partitions, String group, ReopenRecords request) {
+        PartitionId id = ShareGroups.partitionId(request.getPartition());
+        return partitions
+                .read(group, id, (reader, config) -> find(reader, id, config, request))
+                .thenCompose(found -> partitions.update(group, id, (state, now) -> reopen(state, request, found, now)))
+                .thenApply(result -> result.orElseThrow(() -> FlotillaError.notApplied(
+                                ErrorCode.OFFSET_NOT_AVAILABLE,
+                                "a source record is still being dead-lettered, or not yet readable; retry later")
+                        .exception()));
+    }
+
+    /** A broker of version 0.3.0 sends only the offsets. */
+    private static List<DeadLetterSource> sources(ReopenRecords request) {
+        return request.getSourcesCount() > 0
+                ? request.getSourcesList()
+                : request.getOffsetsList().stream()
+                        .map(offset ->
+                                DeadLetterSource.newBuilder().setOffset(offset).build())
+                        .toList();
+    }
+
+    private static Found find(ShareLogReader reader, PartitionId id, ShareGroupConfig config, ReopenRecords request) {
+        long end = reader.readableEnd();
+        List<ScannedRecord> records =
+                reader.scanAt(new TreeSet<>(request.getOffsetsList()).headSet(end, false), config);
+        Map<Long, SourceBatch> batches = SourceBatch.at(
+                reader, id.topic(), records.stream().map(ScannedRecord::offset).toList());
+        Map<Long, Long> hashes = valueHashes(
+                reader,
+                sources(request).stream()
+                        .filter(DeadLetterSource::hasValueHash)
+                        .map(DeadLetterSource::getOffset)
+                        .filter(batches::containsKey)
+                        .distinct()
+                        .sorted()
+                        .toList());
+        Set<DeadLetterSource> present = new LinkedHashSet<>();
+        for (DeadLetterSource source : sources(request)) {
+            SourceBatch batch = batches.get(source.getOffset());
+            if (batch != null
+                    && (!source.hasSourceId() || source.getSourceId().equals(batch.id()))
+                    && (!source.hasFailedMs() || batch.appendMs() <= source.getFailedMs())
+                    && (!source.hasValueHash()
+                            || Objects.equals(hashes.get(source.getOffset()), source.getValueHash()))) {
+                present.add(source);
+            }
+        }
+        return new Found(
+                records,
+                present,
+                reader.log().view().logStart(),
+                end,
+                reader.log().view().logEnd());
+    }
+
+    private static Map<Long, Long> valueHashes(ShareLogReader reader, List<Long> offsets) {
+        Map<Long, Long> hashes = new TreeMap<>();
+        int done = 0;
+        while (done < offsets.size()) {
+            ShareLogReader.Read read =
+                    reader.read(offsets.subList(done, offsets.size()), "", LETTER_BYTES, Integer.MAX_VALUE);
+            read.records().forEach(record -> hashes.put(record.getOffset(), valueHash(record)));
+            done += read.offsets();
+        }
+        return hashes;
+    }
+
+    /** Whether a later reset has delivered the record again. If it failed then, it has a newer dead letter. */
+    private static boolean isSuperseded(DeadLetterSource source, ShareHead head) {
+        return source.hasBaseEpoch()
+                && source.getBaseEpoch() != head.getBaseEpoch()
+                && head.hasBaseOffset()
+                && source.getOffset() >= head.getBaseOffset();
+    }
+
+    /** Empty, without any change, if the request must be retried. */
+    private static Optional<ReopenedRecords> reopen(
+            SharePartition state, ReopenRecords request, Found found, EventTime now) {
+        for (long offset : request.getOffsetsList()) {
+            // Skipping either kind of record would move the group's position past its only dead letter.
+            if (state.isDeadLettering(offset) || (offset >= found.readableEnd() && offset < found.logEnd())) {
+                return Optional.empty();
+            }
+        }
+        ReopenedRecords.Builder result = ReopenedRecords.newBuilder();
+        Set<Long> failed = new TreeSet<>();
+        for (DeadLetterSource source : sources(request)) {
+            if (!found.present().contains(source)) {
+                result.addGoneLetters(source.getLetterOffset());
+            } else if (!isSuperseded(source, state.loadedHead())) {
+                failed.add(source.getOffset());
+            }
+        }
+        int count = 0;
+        for (ScannedRecord record : found.records()) {
+            if (failed.contains(record.offset())) {
+                count += (request.getDryRun() ? state.isFinished(record.offset()) : state.reopen(record, now)) ? 1 : 0;
+            }
+        }
+        return Optional.of(
+                result.setCount(count).setLogStartOffset(found.logStart()).build());
+    }
+}

@@ -1,0 +1,229 @@
+package io.flotilla.broker.coordinator.share;
+
+import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.share.core.AcquireParams;
+import io.flotilla.broker.coordinator.share.core.ShareErrors;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.coordinator.share.core.SharePartition;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.request.network.ThrottledWarning;
+import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.PurgeRecords;
+import io.flotilla.proto.internal.v1.PurgedRecords;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The share partitions that this broker leads, each loaded by its first request. All partitions of a group run on one
+ * loop. Thread-safe; never blocks. Futures complete on that loop, and their continuations must not block either.
+ */
+public final class SharePartitionManager {
+
+    private final SharePorts ports;
+    private final List<Shard> shards;
+    private final MemoryPool largeLetters;
+
+    /** The groups of one loop. */
+    private record Shard(ControlLoop loop, Map<String, Group> groups) {}
+
+    private static final class Group {
+        final Map<PartitionId, SharePartitionLeader> partitions = new TreeMap<>();
+        final SharePartitionLeader.Shared shared;
+
+        /** Rotates the partition that a request tries first. */
+        int requests;
+
+        Group(SharePartitionLeader.Shared shared) {
+            this.shared = shared;
+        }
+    }
+
+    private volatile boolean stopped;
+
+    public SharePartitionManager(SharePorts ports, List<ControlLoop> loops) {
+        this.ports = ports;
+        this.largeLetters = new MemoryPool(ports.quota().limitBytes() / 2, bytes -> {});
+        this.shards =
+                loops.stream().map(loop -> new Shard(loop, new TreeMap<>())).toList();
+    }
+
+    /**
+     * Locks records of one of the partitions. Never fails: errors are in the result. Cancel it to stop waiting.
+     *
+     * @param partitions without duplicates
+     */
+    public CompletableFuture<AcquireResult> acquire(
+            String group, List<PartitionId> partitions, AcquireParams params, int waitMs) {
+        return acquire(group, partitions, params, waitMs, null);
+    }
+
+    /** @param wokenBy from the result of a wait: the request gets the held record, or gives it up if it wants none */
+    public CompletableFuture<AcquireResult> acquire(
+            String group,
+            List<PartitionId> partitions,
+            AcquireParams params,
+            int waitMs,
+            @Nullable PartitionId wokenBy) {
+        Shard shard = shardOf(group);
+        var result = new CompletableFuture<AcquireResult>();
+        shard.loop().execute(() -> {
+            var request = new AcquireRequest(params, wokenBy, shard.loop(), result);
+            Group known = shard.groups().get(group);
+            int first = known == null || params.recordsMax() == 0 ? 0 : known.requests++;
+            first = wokenBy == null ? first : partitions.indexOf(wokenBy);
+            for (int i = 0; i < partitions.size() && !request.isServed(); i++) {
+                PartitionId id = partitions.get(Math.floorMod(first + i, partitions.size()));
+                withLeader(shard, group, id, request::waitAt, error -> request.onFailure(id, error));
+            }
+            request.start(TimeUnit.MILLISECONDS.toNanos(waitMs));
+        });
+        return result;
+    }
+
+    /**
+     * Runs an operation on an existing share partition, and completes once the state that it saw is durable. Fails with
+     * a FlotillaException.
+     */
+    public <R> CompletableFuture<R> update(
+            String group, PartitionId id, BiFunction<SharePartition, EventTime, R> operation) {
+        return update(group, id, false, operation);
+    }
+
+    /** @param deferrable whether the write may wait up to 50 ms for further changes */
+    public <R> CompletableFuture<R> update(
+            String group, PartitionId id, boolean deferrable, BiFunction<SharePartition, EventTime, R> operation) {
+        return submit(group, id, (leader, result) -> leader.update(operation, deferrable, result));
+    }
+
+    /** Completes once the purge is durable. Fails with a FlotillaException. */
+    public CompletableFuture<PurgedRecords> purge(String group, PurgeRecords request) {
+        int level = ports.image().get().featureLevel();
+        if (level > 0 && level < FeatureRange.QUEUES) {
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            "a purge needs feature level " + FeatureRange.QUEUES + ", the cluster is at " + level
+                                    + "; upgrade all nodes, then raise the level")
+                    .exception());
+        }
+        long end = request.hasEndOffset() ? request.getEndOffset() : Long.MAX_VALUE;
+        return submit(
+                group, ShareGroups.partitionId(request.getPartition()), (leader, result) -> leader.purge(end, result));
+    }
+
+    private <R> CompletableFuture<R> submit(
+            String group, PartitionId id, BiConsumer<SharePartitionLeader, CompletableFuture<R>> action) {
+        Shard shard = shardOf(group);
+        var result = new CompletableFuture<R>();
+        shard.loop()
+                .execute(() -> withLeader(
+                        shard,
+                        group,
+                        id,
+                        leader -> action.accept(leader, result),
+                        error -> result.completeExceptionally(error.exception())));
+        return result;
+    }
+
+    /** Reads a partition that this broker leads, without aborted records. Fails with a FlotillaException. */
+    public <R> CompletableFuture<R> read(
+            String group, PartitionId id, BiFunction<ShareLogReader, ShareGroupConfig, R> read) {
+        CommittedLog log = ports.partitions()
+                .apply(id)
+                .map(partition -> partition.publisher().current())
+                .orElse(null);
+        ShareGroupConfig config = ports.image().get().shareGroupConfig(group);
+        return log == null
+                ? CompletableFuture.failedFuture(
+                        ShareErrors.unloaded("it does not lead " + id).exception())
+                : ShareLogReader.async(
+                        ports.readers().executor(log.view(), 0, ReadClass.CONSUMER),
+                        () -> read.apply(new ShareLogReader(log, true), config));
+    }
+
+    /** Discards a group's state, after its coordinator has reset or deleted it. Otherwise the next write finds out. */
+    public void unload(String group) {
+        Shard shard = shardOf(group);
+        shard.loop()
+                .execute(() -> Optional.ofNullable(shard.groups().get(group))
+                        .ifPresent(known -> unloadAll(known, "the group was reset or deleted")));
+    }
+
+    /** Fails all requests. */
+    public void stop() {
+        stopped = true;
+        shards.forEach(shard -> shard.loop()
+                .execute(() -> List.copyOf(shard.groups().values())
+                        .forEach(group -> unloadAll(group, "it is shutting down"))));
+    }
+
+    private static void unloadAll(Group group, String cause) {
+        List.copyOf(group.partitions.values()).forEach(leader -> leader.unload(ShareErrors.unloaded(cause)));
+    }
+
+    private Shard shardOf(String group) {
+        return shards.get(Math.floorMod(group.hashCode(), shards.size()));
+    }
+
+    private void withLeader(
+            Shard shard,
+            String group,
+            PartitionId id,
+            Consumer<SharePartitionLeader> action,
+            Consumer<FlotillaError> onFailure) {
+        TopicImage topic = ports.image().get().topics().withId(id.topic()).orElse(null);
+        PartitionState state =
+                topic == null ? null : topic.partition(id.partition()).orElse(null);
+        Partition partition = ports.partitions().apply(id).orElse(null);
+        if (topic == null || state == null) {
+            onFailure.accept(FlotillaError.notApplied(
+                    topic == null ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                    "this broker does not know partition " + id));
+            return;
+        } else if (state.leader() != ports.brokerId() || partition == null || stopped) {
+            onFailure.accept(ShareErrors.unloaded("it does not lead " + topic.name() + "-" + id.partition()));
+            return;
+        }
+        SharePartitionLeader leader = shard.groups().containsKey(group)
+                ? shard.groups().get(group).partitions.get(id)
+                : null;
+        if (leader == null || !leader.runsOn(partition, state.leaderEpoch())) {
+            if (leader != null) {
+                leader.unload(ShareErrors.unloaded("the leader epoch has changed"));
+            }
+            Group known = shard.groups()
+                    .computeIfAbsent(
+                            group,
+                            name -> new Group(new SharePartitionLeader.Shared(
+                                    shard.loop(),
+                                    largeLetters,
+                                    new ThrottledWarning(SharePartitionLeader.class, ports.clock()))));
+            leader = new SharePartitionLeader(
+                    ports, known.shared, group, topic.name(), partition, state.leaderEpoch(), () -> {
+                        known.partitions.remove(id);
+                        if (known.partitions.isEmpty()) {
+                            shard.groups().remove(group);
+                        }
+                    });
+            known.partitions.put(id, leader);
+        }
+        action.accept(leader);
+    }
+}

@@ -1,0 +1,33 @@
+package io.flotilla.broker.coordinator.share;
+
+import io.flotilla.broker.storage.segment.LogSlice;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.BatchView;
+import java.util.Collection;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The batch that holds a dead letter's source record. Compaction changes neither field.
+ *
+ * @param id differs after the topic was re-created, or the offset was truncated and written again
+ */
+record SourceBatch(String id, long appendMs) {
+    /** The batches at these readable offsets. Blocks. */
+    static Map<Long, SourceBatch> at(ShareLogReader reader, TopicId topic, Collection<Long> offsets) {
+        Map<Long, SourceBatch> found = new TreeMap<>();
+        var left = new TreeSet<>(offsets);
+        while (!left.isEmpty()) {
+            try (LogSlice slice = reader.slice(left.first(), 1, reader.readableEnd())) {
+                BatchView batch = BatchView.at(slice.copy(), 0);
+                var source = new SourceBatch(
+                        topic + ":" + batch.leaderEpoch() + ":" + batch.appendTimeMs(), batch.appendTimeMs());
+                do {
+                    found.put(left.pollFirst(), source);
+                } while (!left.isEmpty() && left.first() < batch.nextOffset());
+            }
+        }
+        return found;
+    }
+}

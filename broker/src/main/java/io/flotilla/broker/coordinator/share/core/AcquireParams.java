@@ -1,0 +1,14 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A consumer's request for records.
+ *
+ * @param member a Kafka member id; null for a consumer that gets receipts
+ * @param recordsMax 0 locks nothing, and only waits until records are available
+ * @param bytesMax an estimate, before compression; the first record may exceed it
+ * @param lockMs 0 means the group's lock duration
+ * @param wholeBatches whether to exceed both limits up to the end of a batch
+ */
+public record AcquireParams(@Nullable String member, int recordsMax, int bytesMax, int lockMs, boolean wholeBatches) {}

@@ -1,0 +1,16 @@
+package io.flotilla.broker.coordinator.share.core;
+
+/**
+ * An acknowledgement by lock id.
+ *
+ * @param delayMs the back-off of a release, or the duration of a renewed lock; {@link #DEFAULT_DELAY} for the group's
+ * @param reason for the dead letter; may be empty
+ */
+public record LockAck(long offset, long lockId, LockAction action, long delayMs, String reason) {
+
+    public static final long DEFAULT_DELAY = -1;
+
+    public LockAck(long offset, long lockId, LockAction action) {
+        this(offset, lockId, action, DEFAULT_DELAY, "");
+    }
+}

@@ -1,0 +1,92 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import io.flotilla.proto.internal.v1.SharePage;
+import io.flotilla.proto.internal.v1.ShareRun;
+
+/** Converts between unfinished records and their stored pages. */
+public final class SharePages {
+
+    /** The offsets per page. Part of the stored format. */
+    static final int OFFSETS = 1_024;
+
+    private static final int RUN_BYTES = 100;
+
+    private SharePages() {}
+
+    /** An estimate of the heap that a leader needs to load the page. */
+    static long loadBytes(SharePage page) {
+        long bytes = page.getSerializedSize()
+                + (page.hasParked() ? ParkedPage.of(page).heapBytes() : 0);
+        for (ShareRun run : page.getRunsList()) {
+            bytes += RUN_BYTES
+                    + (long) run.getCount() * UnfinishedRecords.RECORD_BYTES
+                    + (long) run.getKeyHashesCount() * UnfinishedRecords.KEY_BYTES;
+        }
+        return bytes;
+    }
+
+    static SharePage encode(long number, UnfinishedRecords records) {
+        SharePage.Builder page = SharePage.newBuilder().setNumber(number);
+        ShareRun.Builder run = null;
+        ShareRecord previous = null;
+        for (ShareRecord record : records.byOffset
+                .subMap(number * OFFSETS, (number + 1) * OFFSETS)
+                .values()) {
+            if (run == null || previous == null || !continues(previous, record)) {
+                run = start(page.addRunsBuilder(), record);
+            }
+            run.setCount(run.getCount() + 1);
+            if (record.isOrdered()) {
+                run.addKeyHashes(record.keyHash);
+            }
+            previous = record;
+        }
+        ParkedPage parked = records.parked.byNumber.get(number);
+        if (parked != null) {
+            page.setParked(parked.stored());
+        }
+        return page.build();
+    }
+
+    private static boolean continues(ShareRecord previous, ShareRecord next) {
+        return next.offset == previous.offset + 1
+                && next.state == previous.state
+                && next.deliveries == previous.deliveries
+                && next.sinceMs == previous.sinceMs
+                && next.deadlineMs == previous.deadlineMs
+                && next.lockId == previous.lockId
+                && (next.member == null) == (previous.member == null)
+                && next.sizeBytes == previous.sizeBytes
+                && next.isOrdered() == previous.isOrdered()
+                && next.reopened == previous.reopened
+                && next.cause == previous.cause
+                && next.reason.equals(previous.reason);
+    }
+
+    private static ShareRun.Builder start(ShareRun.Builder run, ShareRecord first) {
+        return run.setFirstOffset(first.offset)
+                .setState(first.state)
+                .setDeliveries(first.deliveries)
+                .setSinceMs(first.sinceMs)
+                .setDeadlineMs(first.deadlineMs)
+                .setLockId(first.lockId)
+                .setSessionLock(first.member != null)
+                .setRecordBytes(first.sizeBytes)
+                .setReopened(first.reopened)
+                .setCause(first.cause)
+                .setReason(first.reason);
+    }
+
+    /** The record at the given index of a run, without its state and deadline. */
+    static ShareRecord decode(ShareRun run, int index) {
+        long keyHash = run.getKeyHashesCount() == 0 ? ScannedRecord.UNORDERED : run.getKeyHashes(index);
+        var record = new ShareRecord(
+                run.getFirstOffset() + index, run.getFirstOffset(), run.getSinceMs(), keyHash, run.getRecordBytes());
+        record.deliveries = run.getDeliveries();
+        record.lockId = run.getLockId();
+        record.reopened = run.getReopened();
+        record.cause = run.getCause();
+        record.reason = run.getReason();
+        return record;
+    }
+}

@@ -1,0 +1,715 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.share.core.RemovalCounts.Kind;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.proto.internal.v1.DeadLetterCause;
+import io.flotilla.proto.internal.v1.LoadedShareState;
+import io.flotilla.proto.internal.v1.ParkedRecords;
+import io.flotilla.proto.internal.v1.ShareHead;
+import io.flotilla.proto.internal.v1.SharePage;
+import io.flotilla.proto.internal.v1.ShareProgress;
+import io.flotilla.proto.internal.v1.ShareRun;
+import io.flotilla.proto.internal.v1.ShareState;
+import io.flotilla.proto.internal.v1.WriteShareState;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The delivery state of one partition for one share group, on the partition's leader and for one state epoch
+ * (docs/design/queues.md). Every record below {@link #nextOffset} is finished unless it is held here. Changes take
+ * effect at once, and are durable when the coordinator has committed the {@link #takeWrites writes} that follow them.
+ * One thread.
+ */
+public final class SharePartition {
+
+    /** The most unfinished records that are resident. Further ones are parked, or not scanned. */
+    public static final int UNFINISHED_MAX = 100_000;
+
+    /** So many may be resident however little memory there is, so that delivery goes on. */
+    private static final int RESIDENT_MIN = 16;
+
+    private static final int SCANNED_RECORD_BYTES = 64;
+
+    /** Beyond this many pending dead letters, further ones lose the consumer's reason. */
+    private static final int REASONS_MAX = 1_000;
+
+    private static final int REVOKED_MAX = 2_000;
+    private static final int REVOKED_BYTES = 96;
+    private static final int WRITE_BYTES = 1 << 20;
+    private static final int WRITE_PAGES_MAX = 500;
+
+    /** Keeps a consumer that rejects every dead letter of a queue from spinning. */
+    private static final long REJECTED_WAIT_MS = 1_000;
+
+    private final RemovalCounts removals = new RemovalCounts();
+    private final UnfinishedRecords records = new UnfinishedRecords();
+    private final ParkingPolicy parking = new ParkingPolicy(records);
+    private final ShareHead loadedHead;
+    private final long stateEpoch;
+    private final long baseEpoch;
+    private final ShareProgress.Builder progress;
+
+    /** The locks that ended last without an ACCEPT, oldest first. Tells a stale acknowledgement from a repeated one. */
+    private final Map<Lock, LockAction> revoked = new LinkedHashMap<>();
+
+    private ShareGroupConfig config;
+    private FailurePolicy failurePolicy;
+    private @Nullable Drops drops;
+
+    /** The state epoch in the high 32 bits, and a counter in the low ones. */
+    private long lastLockId;
+
+    private long lastTickMs = Long.MAX_VALUE;
+
+    private long writeNumber;
+
+    /** The next offset of the last write; pages describe the offsets below it. */
+    private long writtenNext;
+
+    private boolean rescannedLast;
+    private boolean overdrawn;
+
+    /**
+     * A page whose parked records are needed.
+     *
+     * @param offsets those to read from the log; may be empty
+     * @param limit how many records may become resident
+     */
+    public record Rescan(long page, ParkedRecords summary, NavigableSet<Long> offsets, int limit) {}
+
+    /** Failed records that were dropped, with the offset and cause of the last one. */
+    public record Drops(long count, long offset, String cause) {}
+
+    private record Lock(long offset, long id) {}
+
+    /** For a topic that is not retained for the group. */
+    public SharePartition(LoadedShareState stored, ShareGroupConfig config, EventTime now) {
+        this(stored, config, FailurePolicy.DROP, now);
+    }
+
+    /**
+     * Releases the locks of Kafka members, which drop their acknowledgements when the leader changes, unless keys are
+     * ordered.
+     */
+    public SharePartition(
+            LoadedShareState stored, ShareGroupConfig config, FailurePolicy failurePolicy, EventTime now) {
+        this.config = config;
+        this.failurePolicy = failurePolicy;
+        this.loadedHead = stored.getHead();
+        this.stateEpoch = stored.getHead().getStateEpoch();
+        this.baseEpoch = stored.getHead().getBaseEpoch();
+        this.progress = stored.getHead().getProgress().toBuilder();
+        this.lastLockId = stateEpoch << Integer.SIZE;
+        this.writtenNext = nextOffset();
+        List<ShareRecord> released = new ArrayList<>();
+        for (SharePage page : stored.getPagesList()) {
+            for (ShareRun run : page.getRunsList()) {
+                for (int i = 0; i < run.getCount(); i++) {
+                    ShareRecord record = SharePages.decode(run, i);
+                    records.add(record, run.getState(), run.getDeadlineMs());
+                    if (run.getSessionLock() && !record.isOrdered()) {
+                        released.add(record);
+                    }
+                }
+            }
+            if (page.hasParked()) {
+                records.restore(ParkedPage.of(page));
+            }
+        }
+        records.changedPages.clear();
+        released.forEach(record -> revoke(record, 0, now));
+        truncateTo(nextOffset()); // a truncation's later writes may be missing
+    }
+
+    public ShareHead loadedHead() {
+        return loadedHead;
+    }
+
+    public void configure(ShareGroupConfig next) {
+        config = next;
+    }
+
+    public void setFailurePolicy(FailurePolicy next) {
+        failurePolicy = next;
+    }
+
+    // ---- the log -------------------------------------------------------------------------------------------------
+
+    /** The first offset that has not been scanned. */
+    public long nextOffset() {
+        return progress.getNextOffset();
+    }
+
+    /**
+     * Sets the heap for resident records and for summaries, and parks what exceeds the former. Do not call it between
+     * {@link #nextRescan} and {@link #onRescanned}.
+     *
+     * @param parkedBytes 0 while the feature level does not allow parking
+     */
+    public void limitMemory(long residentBytes, long parkedBytes, EventTime now) {
+        while (revoked.size() > Math.max(RESIDENT_MIN, residentBytes / 4 / REVOKED_BYTES)) {
+            revoked.remove(revoked.keySet().iterator().next());
+        }
+        long count = (residentBytes - (long) revoked.size() * REVOKED_BYTES) / recordBytes();
+        parking.limit((int) Math.max(RESIDENT_MIN, Math.min(UNFINISHED_MAX, count)), parkedBytes, now);
+    }
+
+    /** How much of {@link #limitMemory}'s resident bytes is taken. Unlike the heap, it counts a key for each record. */
+    public long limitBytesInUse() {
+        return (long) records.size() * recordBytes() + (long) revoked.size() * REVOKED_BYTES;
+    }
+
+    /** While the broker or the coordinator is out of memory for summaries, full ones stop all scans of new records. */
+    public void setOverdrawn(boolean next) {
+        overdrawn = next;
+    }
+
+    private int recordBytes() {
+        return UnfinishedRecords.RECORD_BYTES + (config.orderedByKey() ? UnfinishedRecords.KEY_BYTES : 0);
+    }
+
+    /** The heap to reserve for a scan that reads so many records, and may make so many resident. */
+    public long scanBytes(int read, int admitted) {
+        return (long) read * SCANNED_RECORD_BYTES + (long) admitted * recordBytes();
+    }
+
+    /** How many records to scan now. */
+    public int scanLimit() {
+        return overdrawn && parking.isFull() ? 0 : parking.scanLimit();
+    }
+
+    /**
+     * The page to scan again before any new records, if there is one. Parked records that were deliverable keep their
+     * place in line. Other pages take turns with new records, since a rescan may yield little.
+     */
+    public @Nullable Rescan nextRescan(long readableEnd, EventTime now) {
+        long dueMs = records.parked.nextDueMs();
+        int limit = Math.min(SharePages.OFFSETS, parking.admissionLimit());
+        boolean yields = rescannedLast && dueMs > 0 && nextOffset() < readableEnd && scanLimit() > 0;
+        if (dueMs > now.wallMs() || limit == 0 || yields) {
+            return null;
+        }
+        ParkedPage page = records.parked.nextDue();
+        return new Rescan(page.number(), page.stored(), page.offsetsToScan(), limit);
+    }
+
+    /** @param scanned the records at the rescan's offsets; those that the log no longer has count as lost */
+    public void onRescanned(Rescan rescan, List<ScannedRecord> scanned, EventTime now) {
+        rescannedLast = true;
+        ParkedPage page = records.parked.page(rescan.page());
+        if (!page.stored().equals(rescan.summary())) { // purged or deleted meanwhile
+            return;
+        }
+        List<ShareRecord> found = page.unpack();
+        for (ShareRecord record : found) {
+            if (record.deadlineMs <= now.wallMs() || hasBackoffOfWrongClock(record, now)) {
+                record.deadlineMs = 0;
+            }
+        }
+        scanned.forEach(record -> found.add(ShareRecord.of(record, now.wallMs())));
+        found.sort(UnfinishedRecords.BY_OFFSET);
+        removals.add(Kind.LOST, page.baseOffset(), (long) page.count() - found.size());
+        parking.addRescanned(page, found, rescan.limit(), now.wallMs());
+    }
+
+    /**
+     * Adds the records from {@link #nextOffset} up to {@code end}. Any other offset in that range is finished.
+     *
+     * @param leaderEpoch of the last scanned batch
+     */
+    public void onScanned(List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now) {
+        rescannedLast = false;
+        if (end > nextOffset()) {
+            parking.addScanned(scanned.stream()
+                    .filter(record -> record.offset() >= nextOffset())
+                    .map(record -> ShareRecord.of(record, now.wallMs()))
+                    .toList());
+            progress.setNextOffset(end).setScannedEpoch(leaderEpoch);
+        }
+    }
+
+    /** Counts the records that a scan from {@link #nextOffset} no longer found. Call it before {@link #onScanned}. */
+    public void onCompacted(long count) {
+        removals.add(Kind.LOST, nextOffset(), count);
+    }
+
+    public boolean isFinished(long offset) {
+        return offset < nextOffset()
+                && !records.byOffset.containsKey(offset)
+                && !records.parked.pageOf(offset).contains(offset);
+    }
+
+    public boolean isDeadLettering(long offset) {
+        ShareRecord record = records.byOffset.get(offset);
+        return record != null && record.state == ShareState.SHARE_STATE_DEAD_LETTERING;
+    }
+
+    /** Makes a finished record deliverable again, with a delivery count of 0. False if it is not finished. */
+    public boolean reopen(ScannedRecord record, EventTime now) {
+        boolean finished = isFinished(record.offset());
+        if (finished) { // its age and TTL start again
+            var reopened = new ShareRecord(
+                    record.offset(), record.batchOffset(), now.wallMs(), record.keyHash(), record.sizeBytes());
+            reopened.reopened = parking.isEnabled();
+            records.add(reopened);
+        }
+        return finished;
+    }
+
+    /** Forgets the offsets that the log has lost from its end, since new records will take them. */
+    public void truncateTo(long logEnd) {
+        List.copyOf(records.byOffset.tailMap(logEnd).values()).forEach(records::remove);
+        records.removeParkedFrom(logEnd);
+        if (logEnd < nextOffset()) {
+            records.onChanged(logEnd);
+            progress.setNextOffset(logEnd).clearScannedEpoch();
+            writtenNext = logEnd;
+        }
+    }
+
+    /** Counts the unfinished records that retention has deleted as lost. Locked ones can still be accepted. */
+    public void advanceLogStart(long logStart) {
+        if (startOffset() >= logStart) {
+            return;
+        }
+        List<ShareRecord> lost = records.byOffset.headMap(logStart).values().stream()
+                .filter(record -> !record.isLocked())
+                .toList();
+        lost.forEach(record -> remove(record, Kind.LOST));
+        skipTo(logStart, Kind.LOST);
+    }
+
+    /**
+     * Finishes all records below an offset, including locked ones. Returns their number, in which every offset that was
+     * not scanned counts.
+     *
+     * @param leaderEpoch the current one
+     */
+    public long purge(long end, int leaderEpoch) {
+        List<ShareRecord> purged = List.copyOf(records.byOffset.headMap(end).values());
+        purged.forEach(record -> remove(record, Kind.PURGED));
+        if (end > nextOffset()) {
+            progress.setScannedEpoch(leaderEpoch);
+        }
+        return purged.size() + skipTo(end, Kind.PURGED);
+    }
+
+    private void remove(ShareRecord record, Kind kind) {
+        records.remove(record);
+        removals.add(kind, record.offset, 1);
+    }
+
+    /** Finishes the parked records and the unscanned offsets below an offset, and returns their number. */
+    private long skipTo(long end, Kind kind) {
+        long count = 0;
+        for (long first = records.parked.firstOffset(); first < end; first = records.parked.firstOffset()) {
+            long pageEnd = (first / SharePages.OFFSETS + 1) * SharePages.OFFSETS;
+            long removed = records.removeParkedBelow(Math.min(end, pageEnd));
+            removals.add(kind, first, removed);
+            count += removed;
+        }
+        if (end > nextOffset()) {
+            removals.addRange(kind, nextOffset(), end);
+            count += end - nextOffset();
+            progress.setNextOffset(end);
+        }
+        return count;
+    }
+
+    /** Every record below this offset is finished. */
+    public long startOffset() {
+        return Math.min(records.parked.firstOffset(), records.size() == 0 ? nextOffset() : records.byOffset.firstKey());
+    }
+
+    // ---- delivery ------------------------------------------------------------------------------------------------
+
+    /** How many records {@link #acquire} could lock; an upper bound. */
+    public int acquirable(long readableEnd) {
+        return records.deliverable.isEmpty() || records.deliverable.first().offset >= readableEnd
+                ? 0
+                : Math.max(0, Math.min(records.deliverable.size(), config.locksMax() - records.locked.size()));
+    }
+
+    /**
+     * Locks the oldest deliverable records; there may be none. A record's last attempt is delivered alone, so that a
+     * record that crashes its consumer does not use up the attempts of others.
+     *
+     * @param recordsMax the request's share of the records
+     * @param readableEnd a new leader's can be below records that its predecessor has scanned
+     */
+    public Acquisition acquire(AcquireParams params, int recordsMax, long readableEnd, EventTime now) {
+        long lockId = ++lastLockId;
+        long deadlineMs = now.wallMs() + lockMs(params);
+        List<Acquisition.Delivery> acquired = new ArrayList<>();
+        long bytes = 0;
+        long batchOffset = -1;
+        long sinceMs = 0;
+        boolean ordered = false;
+        boolean alone = false;
+        while (!alone && acquirable(readableEnd) > 0) {
+            ShareRecord record = records.deliverable.first();
+            if (config.ttlMs() >= 0
+                    && now.expiryMs() - record.sinceMs > config.ttlMs()
+                    && !applies(FailurePolicy.RETRY)) {
+                fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_EXPIRED, "", now);
+                continue;
+            }
+            alone = record.deliveries > 0 && record.deliveries + 1 >= config.deliveriesMax();
+            boolean fits = (acquired.size() < recordsMax && bytes + record.sizeBytes <= params.bytesMax())
+                    || (params.wholeBatches() && record.batchOffset == batchOffset);
+            if (!acquired.isEmpty() && (alone || !fits)) {
+                break;
+            }
+            progress.setRedelivered(progress.getRedelivered() + Math.min(1, record.deliveries));
+            record.deliveries++;
+            record.lockId = lockId;
+            record.member = params.member();
+            records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs);
+            acquired.add(new Acquisition.Delivery(record.offset, record.deliveries, record.sizeBytes));
+            bytes += record.sizeBytes;
+            batchOffset = record.batchOffset;
+            sinceMs = record.sinceMs;
+            ordered |= record.isOrdered();
+        }
+        return new Acquisition(lockId, acquired, ordered, sinceMs);
+    }
+
+    private int lockMs(AcquireParams params) {
+        return params.lockMs() == 0 ? config.lockMs() : params.lockMs();
+    }
+
+    /** Gives records their whole lock duration again, if a tenth of it has passed before their delivery. */
+    public void restartLocks(Acquisition acquisition, AcquireParams params, EventTime now) {
+        long deadlineMs = now.wallMs() + lockMs(params);
+        for (Acquisition.Delivery delivery : acquisition.records()) {
+            ShareRecord record = records.byOffset.get(delivery.offset());
+            if (record != null
+                    && record.isLocked()
+                    && record.lockId == acquisition.lockId()
+                    && deadlineMs - record.deadlineMs > lockMs(params) / 10) {
+                records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs);
+            }
+        }
+    }
+
+    /** Whether this state epoch is about to run out of lock ids, so that the state must be loaded again. */
+    public boolean isExhausted() {
+        return (int) lastLockId < 0;
+    }
+
+    // ---- acknowledgements ----------------------------------------------------------------------------------------
+
+    /** Applies an acknowledgement, or returns an error and changes nothing. Repeating one succeeds. */
+    public Optional<FlotillaError> acknowledge(LockAck ack, EventTime now) {
+        ShareRecord record = records.byOffset.get(ack.offset());
+        long epoch = ack.lockId() >>> Integer.SIZE;
+        if (epoch > stateEpoch) {
+            return Optional.of(ShareErrors.unloaded("another leader issued the receipt"));
+        } else if (ack.action() == LockAction.RENEW && !config.renewEnabled()) {
+            return Optional.of(ShareErrors.RENEW_DISABLED);
+        } else if (epoch < baseEpoch || ack.lockId() > lastLockId) {
+            return Optional.of(
+                    ShareErrors.notLocked(ack.offset(), "the group was reset or deleted since its delivery"));
+        } else if (record != null && record.isLocked() && record.lockId == ack.lockId()) {
+            apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
+            return Optional.empty();
+        }
+        return isRepeated(ack, record)
+                ? Optional.empty()
+                : Optional.of(
+                        ShareErrors.notLocked(ack.offset(), "its lock has expired, or it was already acknowledged"));
+    }
+
+    private boolean isRepeated(LockAck ack, @Nullable ShareRecord record) {
+        if (record == null && records.parked.pageOf(ack.offset()).contains(ack.offset())) {
+            return records.parked.pageOf(ack.offset()).unpack().stream()
+                    .anyMatch(parked -> parked.offset == ack.offset() && isRepeated(ack, parked));
+        } else if (record == null) {
+            return ack.offset() < nextOffset()
+                    && (ack.action() == LockAction.ACCEPT || ack.action() == LockAction.REJECT)
+                    && revoked.getOrDefault(new Lock(ack.offset(), ack.lockId()), ack.action()) == ack.action();
+        }
+        return record.lockId == ack.lockId()
+                && (ack.action() == LockAction.RELEASE
+                        || (ack.action() == LockAction.REJECT
+                                && (record.state == ShareState.SHARE_STATE_DEAD_LETTERING
+                                        || applies(FailurePolicy.RETRY))));
+    }
+
+    /**
+     * Applies all of a Kafka member's acknowledgements, or returns an error and changes nothing. The ranges must not
+     * overlap.
+     */
+    public Optional<FlotillaError> acknowledge(String member, List<RangeAck> ranges, EventTime now) {
+        for (RangeAck range : ranges) {
+            Optional<FlotillaError> error = check(member, range);
+            if (error.isPresent()) {
+                return error;
+            }
+        }
+        for (RangeAck range : ranges) {
+            for (ShareRecord record : List.copyOf(recordsIn(range))) {
+                apply(record, range.actionAt(record.offset), LockAck.DEFAULT_DELAY, "", now);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The error codes are Kafka's. As there, offsets below the start offset are ignored. */
+    private Optional<FlotillaError> check(String member, RangeAck range) {
+        if (range.lastOffset() >= nextOffset()) {
+            return Optional.of(FlotillaError.notApplied(
+                    hasLocks() ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_RECORD_STATE,
+                    "offset " + range.lastOffset() + " has not been delivered"));
+        } else if (!config.renewEnabled() && range.actions().contains(LockAction.RENEW)) {
+            return Optional.of(ShareErrors.notLocked(range.firstOffset(), ShareErrors.RENEW_DISABLED.message()));
+        }
+        long expected = Math.max(range.firstOffset(), startOffset());
+        for (ShareRecord record : recordsIn(range)) {
+            if (!member.equals(record.member) || !areGaps(range, expected, record.offset)) {
+                return Optional.of(ShareErrors.notLocked(expected, "this member does not hold its lock"));
+            }
+            expected = record.offset + 1;
+        }
+        return areGaps(range, expected, range.lastOffset() + 1)
+                ? Optional.empty()
+                : Optional.of(ShareErrors.notLocked(expected, "it is finished"));
+    }
+
+    private static boolean areGaps(RangeAck range, long from, long to) {
+        long end = range.actions().size() == 1 ? Math.min(to, from + 1) : to;
+        return from >= to || LongStream.range(from, end).allMatch(offset -> range.actionAt(offset) == LockAction.GAP);
+    }
+
+    private Collection<ShareRecord> recordsIn(RangeAck range) {
+        return records.byOffset
+                .subMap(range.firstOffset(), true, range.lastOffset(), true)
+                .values();
+    }
+
+    /** Releases the locks of a Kafka member whose share session has closed. */
+    public void releaseAll(String member, EventTime now) {
+        records.locked.stream()
+                .filter(record -> member.equals(record.member))
+                .toList()
+                .forEach(record -> revoke(record, 0, now));
+    }
+
+    private void apply(ShareRecord record, LockAction action, long delayMs, String reason, EventTime now) {
+        switch (action) {
+            case ACCEPT -> records.remove(record);
+            case GAP -> remove(record, Kind.LOST);
+            case RENEW ->
+                records.move(
+                        record,
+                        ShareState.SHARE_STATE_LOCKED,
+                        now.wallMs() + (delayMs < 0 ? config.lockMs() : delayMs));
+            case RELEASE -> retry(record, delayMs, reason, now);
+            case REJECT -> {
+                unlock(record, action);
+                fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED, reason, now);
+            }
+            case UNDO -> {
+                unlock(record, action);
+                record.deliveries--;
+                progress.setRedelivered(progress.getRedelivered() - Math.min(1, record.deliveries));
+                records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+            }
+        }
+    }
+
+    private void unlock(ShareRecord record, LockAction action) {
+        record.member = null;
+        if (revoked.put(new Lock(record.offset, record.lockId), action) == null && revoked.size() > REVOKED_MAX) {
+            revoked.remove(revoked.keySet().iterator().next());
+        }
+    }
+
+    /** Ends a lock without its holder's acknowledgement. */
+    private void revoke(ShareRecord record, long delayMs, EventTime now) {
+        retry(record, delayMs, "", now);
+        record.lockId = 0;
+    }
+
+    private void retry(ShareRecord record, long delayMs, String reason, EventTime now) {
+        unlock(record, LockAction.RELEASE);
+        long waitMs = delayMs < 0 ? config.backoffMsAfter(record.deliveries) : delayMs;
+        if (record.deliveries >= config.deliveriesMax()) {
+            fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_DELIVERY_LIMIT, reason, now);
+        } else if (waitMs > 0) {
+            records.move(record, ShareState.SHARE_STATE_WAITING, now.wallMs() + waitMs);
+        } else {
+            records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+        }
+    }
+
+    // ---- dead letters --------------------------------------------------------------------------------------------
+
+    private boolean applies(FailurePolicy policy) {
+        return failurePolicy == policy && config.deadLetterTopic().isEmpty();
+    }
+
+    private void fail(ShareRecord record, DeadLetterCause cause, String reason, EventTime now) {
+        if (applies(FailurePolicy.DROP)) {
+            remove(record, Kind.DROPPED);
+            drops = new Drops(drops == null ? 1 : drops.count() + 1, record.offset, DeadLetter.describe(cause));
+        } else if (applies(FailurePolicy.RETRY)) {
+            records.move(record, ShareState.SHARE_STATE_WAITING, now.wallMs() + REJECTED_WAIT_MS);
+        } else {
+            record.cause = cause;
+            record.reason = records.deadLettering.size() < REASONS_MAX ? reason : "";
+            records.move(record, ShareState.SHARE_STATE_DEAD_LETTERING, 0);
+        }
+    }
+
+    /** Applies the failure policy to the pending dead letters, if the group no longer has a dead-letter topic. */
+    public void cancelDeadLetters(EventTime now) {
+        if (applies(FailurePolicy.DROP) || applies(FailurePolicy.RETRY)) {
+            List.copyOf(records.deadLettering).forEach(record -> fail(record, record.cause, "", now));
+        }
+    }
+
+    /** Those since the last call; null if there are none. */
+    public @Nullable Drops takeDrops() {
+        Drops taken = drops;
+        drops = null;
+        return taken;
+    }
+
+    public boolean hasDeadLetters() {
+        return !records.deadLettering.isEmpty();
+    }
+
+    /** The oldest records to write to the dead-letter topic. They stay unfinished until {@link #finishDeadLetter}. */
+    public List<DeadLetter> deadLetters(int max) {
+        return records.deadLettering.stream().limit(max).map(DeadLetter::of).toList();
+    }
+
+    /** @param written false if the record is gone from the log */
+    public void finishDeadLetter(long offset, boolean written) {
+        ShareRecord record = records.byOffset.get(offset);
+        if (record != null && record.state == ShareState.SHARE_STATE_DEAD_LETTERING) {
+            remove(record, written ? Kind.DEAD_LETTERED : Kind.LOST);
+        }
+    }
+
+    // ---- timers --------------------------------------------------------------------------------------------------
+
+    /** When the next lock or wait ends, in milliseconds since the Unix epoch; Long.MAX_VALUE if there is none. */
+    public long nextDeadlineMs() {
+        long residentMs = Math.min(firstDeadlineMs(records.locked), firstDeadlineMs(records.waiting));
+        long parkedMs = records.parked.nextDueMs(); // a page that is already due waits for a request or for memory
+        return parkedMs > lastTickMs ? Math.min(parkedMs, residentMs) : residentMs;
+    }
+
+    private static long firstDeadlineMs(NavigableSet<ShareRecord> byDeadline) {
+        return byDeadline.isEmpty() ? Long.MAX_VALUE : byDeadline.first().deadlineMs;
+    }
+
+    /** Ends the locks and waits that are due. */
+    public void tick(EventTime now) {
+        if (now.wallMs() < lastTickMs - ShareGroupConfig.LOCK_MS_MAX) { // the first tick, or the clock was set back
+            endDeadlinesOfWrongClock(now);
+        }
+        lastTickMs = now.wallMs();
+        while (firstDeadlineMs(records.locked) <= now.wallMs()) {
+            revoke(records.locked.first(), LockAck.DEFAULT_DELAY, now);
+        }
+        while (firstDeadlineMs(records.waiting) <= now.wallMs()) {
+            records.move(records.waiting.first(), ShareState.SHARE_STATE_AVAILABLE, 0);
+        }
+    }
+
+    /** Ends the locks and back-offs that last 12 hours longer than any can, since a clock far ahead has set them. */
+    private void endDeadlinesOfWrongClock(EventTime now) {
+        long latestNowMs = now.wallMs() + ShareGroupConfig.LOCK_MS_MAX;
+        for (ShareRecord record : List.copyOf(records.byOffset.values())) {
+            long leftMs = record.deadlineMs - latestNowMs;
+            if (record.isLocked() && leftMs > ShareGroupConfig.LOCK_MS_MAX) {
+                revoke(record, 0, now);
+            } else if (hasBackoffOfWrongClock(record, now)) {
+                records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+            }
+        }
+        for (ParkedPage page : records.parked.byNumber.values()) {
+            if (page.stored().getLastDeadlineMs() > latestNowMs
+                    && page.unpack().stream().anyMatch(record -> hasBackoffOfWrongClock(record, now))) {
+                records.parked.schedule(page.number(), 0);
+            }
+        }
+    }
+
+    private boolean hasBackoffOfWrongClock(ShareRecord record, EventTime now) {
+        long backoffMsMax = Math.max(ShareGroupConfig.LOCK_MS_MAX, Math.max(config.backoffMs(), config.backoffMaxMs()));
+        return record.deliveries > 0 && record.deadlineMs - now.wallMs() - ShareGroupConfig.LOCK_MS_MAX > backoffMsMax;
+    }
+
+    // ---- persistence ---------------------------------------------------------------------------------------------
+
+    public boolean hasChanges() {
+        return !records.changedPages.isEmpty() || writtenNext != nextOffset();
+    }
+
+    /**
+     * The requests that store all changes so far, to be sent in order. Without changes, one request that only checks
+     * the state epoch. Each prefix leaves a valid state, because the next offset never passes a page that is unwritten.
+     */
+    public List<WriteShareState.Builder> takeWrites() {
+        List<WriteShareState.Builder> writes = new ArrayList<>();
+        WriteShareState.Builder write = WriteShareState.newBuilder();
+        boolean changed = hasChanges();
+        int bytes = 0;
+        for (long number : records.changedPages) {
+            if (bytes >= WRITE_BYTES || write.getPagesCount() == WRITE_PAGES_MAX) {
+                removals.drainTo(progress, number);
+                writes.add(seal(
+                        write,
+                        ++writeNumber,
+                        Math.min(nextOffset(), Math.max(writtenNext, number * SharePages.OFFSETS))));
+                write = WriteShareState.newBuilder();
+                bytes = 0;
+            }
+            SharePage page = SharePages.encode(number, records);
+            bytes += page.getSerializedSize();
+            write.addPages(page);
+        }
+        records.changedPages.clear();
+        removals.drainTo(progress, Long.MAX_VALUE);
+        writeNumber += changed ? 1 : 0;
+        writes.add(seal(write, writeNumber, nextOffset()));
+        return writes;
+    }
+
+    private WriteShareState.Builder seal(WriteShareState.Builder write, long number, long next) {
+        writtenNext = next;
+        return write.setStateEpoch(stateEpoch)
+                .setNumber(number)
+                .setProgress(progress.clone().setNextOffset(next));
+    }
+
+    public boolean hasLocks() {
+        return !records.locked.isEmpty();
+    }
+
+    /** An estimate of the summaries' heap. */
+    public long parkedBytes() {
+        return records.parked.heapBytes();
+    }
+
+    /** An estimate, without {@link #parkedBytes}. */
+    public long heapBytes() {
+        return records.heapBytes()
+                + (long) revoked.size() * REVOKED_BYTES
+                + (long) Math.min(REASONS_MAX, records.deadLettering.size()) * ShareErrors.REASON_BYTES_MAX;
+    }
+}

@@ -1,0 +1,16 @@
+package io.flotilla.broker.coordinator.transaction.core;
+
+/**
+ * Transactional writes that a participant holds, and for which it has no marker.
+ *
+ * @param number the transaction's number, or {@link #UNKNOWN_NUMBER}
+ */
+public record OpenWrites(ProducerIdAndEpoch producer, long number, Participants participant) {
+    public static final long UNKNOWN_NUMBER = 0;
+
+    boolean belongTo(Transaction transaction) {
+        return producer.equals(transaction.producer())
+                && (number == UNKNOWN_NUMBER || number == transaction.number())
+                && transaction.participants().containsAll(participant);
+    }
+}

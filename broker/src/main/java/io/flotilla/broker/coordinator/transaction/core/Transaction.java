@@ -1,0 +1,15 @@
+package io.flotilla.broker.coordinator.transaction.core;
+
+/**
+ * One transaction of a transactional id.
+ *
+ * @param number counts the id's transactions from 1
+ * @param startMs milliseconds since the Unix epoch
+ * @param revision a metadata revision at which all its partitions had been created
+ */
+public record Transaction(
+        long number, ProducerIdAndEpoch producer, long startMs, Participants participants, long revision) {
+    public Transaction withParticipants(Participants others) {
+        return new Transaction(number, producer, startMs, others, revision);
+    }
+}

@@ -1,0 +1,72 @@
+package io.flotilla.broker.coordinator.transaction.core;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+
+/**
+ * Bounds the heap of the transactional ids that one broker coordinates. New ids are rejected at the limit. Existing ids
+ * may add participants up to twice the limit, so that abandoned ids do not stop running producers. Written by the
+ * coordinator's loop; any thread may read.
+ */
+@SuppressWarnings("NonAtomicVolatileUpdate") // single writer
+public final class TransactionQuota {
+    /** An id's state with its index entries, without its characters and participants; rounded up. */
+    private static final int ID_BYTES = 640;
+
+    /** A tree node, a partition id and a topic id of its own; rounded up. */
+    private static final int PARTICIPANT_BYTES = 128;
+
+    private final long limitBytes;
+    private volatile long usedBytes;
+
+    /** @param limitBytes transaction.coordinator.max.bytes */
+    public TransactionQuota(long limitBytes) {
+        this.limitBytes = limitBytes;
+    }
+
+    public long limitBytes() {
+        return limitBytes;
+    }
+
+    public long usedBytes() {
+        return usedBytes;
+    }
+
+    void add(long bytes) {
+        usedBytes += bytes;
+    }
+
+    boolean admitsId(String id) {
+        return usedBytes + bytes(id) <= limitBytes;
+    }
+
+    boolean admitsParticipants(Participants more) {
+        return usedBytes + bytes(more) <= 2 * limitBytes;
+    }
+
+    FlotillaError exceeded() {
+        return FlotillaError.notApplied(
+                ErrorCode.POLICY_VIOLATION,
+                "the coordinator holds " + usedBytes
+                        + " bytes of transactional ids, and transaction.coordinator.max.bytes is " + limitBytes
+                        + "; reuse ids, wait until idle ones expire after an hour, or raise the limit");
+    }
+
+    static long bytes(TransactionalIdState state) {
+        return bytes(state.id())
+                + (state.ongoing() == null ? 0 : bytes(state.ongoing().participants()))
+                + (state.ended() == null ? 0 : bytes(state.ended().transaction().participants()));
+    }
+
+    private static long bytes(String id) {
+        return ID_BYTES + (long) Character.BYTES * id.length();
+    }
+
+    private static long bytes(Participants participants) {
+        long bytes = (long) PARTICIPANT_BYTES * participants.size();
+        for (String group : participants.groups()) {
+            bytes += (long) Character.BYTES * group.length();
+        }
+        return bytes;
+    }
+}

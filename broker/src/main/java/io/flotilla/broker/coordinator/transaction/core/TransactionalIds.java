@@ -1,0 +1,134 @@
+package io.flotilla.broker.coordinator.transaction.core;
+
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.CoordinatorRecord;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The transactional ids of one __transaction_state partition, with their indexes, and the changes that the current
+ * decision has made to them. One thread.
+ */
+final class TransactionalIds {
+    private static final int DECISION_RECORDS_MAX = 1_000;
+    private static final int DECISION_BYTES_MAX = 4 << 20;
+
+    private final TransactionQuota quota;
+    private final Map<String, TransactionalIdState> byId = new TreeMap<>();
+    /** Has each id's current producer id, and that of its ended transaction. */
+    private final Map<Long, String> byProducerId = new TreeMap<>();
+    /** The ids without an ongoing transaction or missing markers, least recently updated first. */
+    private final NavigableSet<TransactionalIdState> idle = new TreeSet<>(
+            Comparator.comparingLong(TransactionalIdState::updatedMs).thenComparing(TransactionalIdState::id));
+
+    /** The ids that are not idle. */
+    private final Map<String, TransactionalIdState> active = new TreeMap<>();
+
+    private List<CoordinatorRecord> records = new ArrayList<>();
+    private long recordBytes;
+    private Map<String, EndedTransaction> ended = new TreeMap<>();
+
+    TransactionalIds(TransactionQuota quota) {
+        this.quota = quota;
+    }
+
+    @Nullable
+    TransactionalIdState get(String id) {
+        return byId.get(id);
+    }
+
+    @Nullable
+    TransactionalIdState withProducerId(long producerId) {
+        String id = byProducerId.get(producerId);
+        return id == null ? null : byId.get(id);
+    }
+
+    /** Ordered by id. */
+    List<TransactionalIdState> all() {
+        return List.copyOf(byId.values());
+    }
+
+    List<TransactionalIdState> active() {
+        return List.copyOf(active.values());
+    }
+
+    int size() {
+        return byId.size();
+    }
+
+    /** The least recently updated idle id, unless it was updated after the given time. */
+    @Nullable
+    String idleSince(long timeMs) {
+        return idle.isEmpty() || idle.first().updatedMs() > timeMs
+                ? null
+                : idle.first().id();
+    }
+
+    /** Changes or deletes an id's state in memory only. */
+    void apply(String id, @Nullable TransactionalIdState next) {
+        TransactionalIdState before = next == null ? byId.remove(id) : byId.put(id, next);
+        if (before != null) {
+            idle.remove(before);
+            active.remove(id);
+            byProducerId.remove(before.producer().id());
+            if (before.ended() != null) {
+                byProducerId.remove(before.ended().transaction().producer().id());
+            }
+            quota.add(-TransactionQuota.bytes(before));
+        }
+        if (next != null) {
+            if (next.ongoing() == null && !next.needsMarkers()) {
+                idle.add(next);
+            } else {
+                active.put(id, next);
+            }
+            byProducerId.put(next.producer().id(), id);
+            if (next.ended() != null) {
+                byProducerId.put(next.ended().transaction().producer().id(), id);
+            }
+            quota.add(TransactionQuota.bytes(next));
+        }
+    }
+
+    /** As {@link #apply}, and adds the change to the current decision's records. */
+    void write(String id, @Nullable TransactionalIdState next) {
+        apply(id, next);
+        CoordinatorRecord record = TransactionSerde.encode(id, next);
+        records.add(record);
+        recordBytes += record.key().length + (record.value() == null ? 0 : record.value().length);
+    }
+
+    /** Makes the current decision send the markers of the id's ended transaction, if it needs any. */
+    void sendMarkers(TransactionalIdState state) {
+        if (state.ended() != null && state.needsMarkers()) {
+            ended.put(state.id(), state.ended());
+        }
+    }
+
+    /** Whether timers should leave further records to the next decision. */
+    boolean isDecisionFull() {
+        return records.size() >= DECISION_RECORDS_MAX || recordBytes >= DECISION_BYTES_MAX;
+    }
+
+    <R> TransactionDecision<R> accept(R value) {
+        return finish(value, null);
+    }
+
+    <R> TransactionDecision<R> reject(FlotillaError error) {
+        return finish(null, error);
+    }
+
+    private <R> TransactionDecision<R> finish(@Nullable R value, @Nullable FlotillaError error) {
+        var decision = new TransactionDecision<R>(records, ended, value, error);
+        records = new ArrayList<>();
+        recordBytes = 0;
+        ended = new TreeMap<>();
+        return decision;
+    }
+}

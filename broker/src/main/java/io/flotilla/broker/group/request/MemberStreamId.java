@@ -1,8 +1,0 @@
-package io.flotilla.broker.group.request;
-
-/**
- * Identifies the member stream that a request arrived on.
- *
- * @param connection the connection id given when the member joined
- */
-public record MemberStreamId(String group, String memberId, long connection) {}

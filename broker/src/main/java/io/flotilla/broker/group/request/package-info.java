@@ -1,8 +1,0 @@
-/**
- * The requests, results and notifications of the group state machine, as immutable values that every protocol shares.
- * Must not know group state, stored records or wire formats.
- */
-@NullMarked
-package io.flotilla.broker.group.request;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-package io.flotilla.broker.log;
-
-/** The first offset, last offset and size of an append. */
-public record AppendedRange(long baseOffset, long lastOffset, int bytes) {
-    public long nextOffset() {
-        return lastOffset + 1;
-    }
-}

@@ -1,7 +1,0 @@
-/**
- * The log cleaner, which selects logs and compacts their segments. Knows nothing of replication or cluster metadata.
- */
-@NullMarked
-package io.flotilla.broker.log.cleaner;
-
-import org.jspecify.annotations.NullMarked;

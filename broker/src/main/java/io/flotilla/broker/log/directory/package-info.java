@@ -1,8 +1,0 @@
-/**
- * Log directories: identity, catalogue, checkpoints, free space and moves between directories. Knows nothing of the
- * cleaner, the scrubber or cluster metadata.
- */
-@NullMarked
-package io.flotilla.broker.log.directory;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-package io.flotilla.broker.log.disk;
-
-/** Wraps every fsync of a file, so that metrics can time it. Called on the fsyncing thread. */
-public interface SyncWatch {
-    SyncWatch NONE = Runnable::run;
-
-    /** Runs the fsync once, and propagates its exceptions. */
-    void around(Runnable sync);
-}

@@ -1,5 +1,0 @@
-/** Read-only inspection of stored files for the command line. Needs no running broker. */
-@NullMarked
-package io.flotilla.broker.log.dump;
-
-import org.jspecify.annotations.NullMarked;

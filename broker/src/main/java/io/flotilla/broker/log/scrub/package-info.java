@@ -1,8 +1,0 @@
-/**
- * Background verification of stored batches. Reaches other replicas only through an interface, and knows nothing of
- * RPC.
- */
-@NullMarked
-package io.flotilla.broker.log.scrub;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-package io.flotilla.broker.log.segment;
-
-/**
- * Fsynced data is missing or corrupt (R19). Nothing is deleted, and the log stays readable below the offset.
- *
- * @param offset the first offset known to be lost
- */
-public record LogCorruption(long offset, String description) {}

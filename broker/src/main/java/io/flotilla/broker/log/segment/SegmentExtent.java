@@ -1,8 +1,0 @@
-package io.flotilla.broker.log.segment;
-
-/**
- * The bounds of a segment, as used by retention and compaction.
- *
- * @param newestMs the largest timestamp, capped at the latest append time, which also replaces a missing one
- */
-public record SegmentExtent(long baseOffset, long nextOffset, long sizeBytes, long newestMs) {}

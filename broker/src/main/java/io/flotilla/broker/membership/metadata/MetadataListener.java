@@ -1,0 +1,7 @@
+package io.flotilla.broker.membership.metadata;
+
+/** Receives each change of the applied metadata, in order, on the follower's loop. Must not block on other loops. */
+@FunctionalInterface
+public interface MetadataListener {
+    void onChange(MetadataChange change);
+}

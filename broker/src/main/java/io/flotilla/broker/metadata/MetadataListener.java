@@ -1,7 +1,0 @@
-package io.flotilla.broker.metadata;
-
-/** Receives each change of the applied metadata, in order, on the follower's loop. Must not block on other loops. */
-@FunctionalInterface
-public interface MetadataListener {
-    void onChange(MetadataChange change);
-}

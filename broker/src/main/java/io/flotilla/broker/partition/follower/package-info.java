@@ -1,8 +1,0 @@
-/**
- * The follower role: fetching from the leader, truncating and appending. Must not know the leader role or how roles
- * change.
- */
-@NullMarked
-package io.flotilla.broker.partition.follower;
-
-import org.jspecify.annotations.NullMarked;

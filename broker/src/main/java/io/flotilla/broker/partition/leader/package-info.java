@@ -1,8 +1,0 @@
-/**
- * The leader role: appends, delayed requests, follower fetches and ISR proposals. Must not know the follower role or
- * how roles change.
- */
-@NullMarked
-package io.flotilla.broker.partition.leader;
-
-import org.jspecify.annotations.NullMarked;

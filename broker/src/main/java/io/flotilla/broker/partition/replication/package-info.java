@@ -1,8 +1,0 @@
-/**
- * The messages between a follower and its leader, and the interfaces that carry them. Must not know the roles or any
- * wire format.
- */
-@NullMarked
-package io.flotilla.broker.partition.replication;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-package io.flotilla.broker.partition.request;
-
-/** Cancels a pending request. Thread-safe; does nothing once the request has completed. */
-@FunctionalInterface
-public interface Cancellation {
-    void cancel();
-}

@@ -1,9 +1,0 @@
-package io.flotilla.broker.partition.request;
-
-/** A lookup that is already resolved, so any thread may run it. */
-public record KnownOffset(OffsetSearchResult result) implements OffsetSearch {
-    @Override
-    public OffsetSearchResult run() {
-        return result;
-    }
-}

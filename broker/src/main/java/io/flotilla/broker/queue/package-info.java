@@ -1,8 +1,0 @@
-/**
- * Runs the share partitions that this broker leads: loads and stores their state, reads their logs, and parks
- * consumers. Checks no ACLs.
- */
-@NullMarked
-package io.flotilla.broker.queue;
-
-import org.jspecify.annotations.NullMarked;

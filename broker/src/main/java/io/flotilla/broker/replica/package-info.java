@@ -1,8 +1,0 @@
-/**
- * Applies metadata changes to this broker's replicas and manages their logs across log directories. Must not know gRPC
- * or how the controller decides.
- */
-@NullMarked
-package io.flotilla.broker.replica;
-
-import org.jspecify.annotations.NullMarked;

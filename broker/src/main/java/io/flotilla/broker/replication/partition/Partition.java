@@ -1,0 +1,757 @@
+package io.flotilla.broker.replication.partition;
+
+import io.flotilla.broker.loop.Loop;
+import io.flotilla.broker.loop.LoopMember;
+import io.flotilla.broker.replication.isr.CommittedPartition;
+import io.flotilla.broker.replication.isr.LeaderStart;
+import io.flotilla.broker.replication.isr.LeaderState;
+import io.flotilla.broker.replication.partition.context.CommittedLogPublisher;
+import io.flotilla.broker.replication.partition.context.PartitionConfig;
+import io.flotilla.broker.replication.partition.context.PartitionContext;
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
+import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
+import io.flotilla.broker.replication.partition.context.ReplicaRole;
+import io.flotilla.broker.replication.partition.follower.FollowerAssignment;
+import io.flotilla.broker.replication.partition.follower.FollowerReplica;
+import io.flotilla.broker.replication.partition.leader.LeaderReplica;
+import io.flotilla.broker.replication.partition.replication.FollowerPartition;
+import io.flotilla.broker.replication.partition.replication.FollowerStream;
+import io.flotilla.broker.replication.partition.replication.ReceivedResponse;
+import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
+import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
+import io.flotilla.broker.replication.partition.replication.ReplicaResponseCallback;
+import io.flotilla.broker.replication.partition.request.AppendCallback;
+import io.flotilla.broker.replication.partition.request.AppendRequest;
+import io.flotilla.broker.replication.partition.request.AppendResult;
+import io.flotilla.broker.replication.partition.request.Cancellation;
+import io.flotilla.broker.replication.partition.request.DelayedFetch;
+import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
+import io.flotilla.broker.replication.partition.request.DigestParams;
+import io.flotilla.broker.replication.partition.request.DigestRange;
+import io.flotilla.broker.replication.partition.request.EpochEndParams;
+import io.flotilla.broker.replication.partition.request.EpochEndResult;
+import io.flotilla.broker.replication.partition.request.FetchParams;
+import io.flotilla.broker.replication.partition.request.FetchResult;
+import io.flotilla.broker.replication.partition.request.LogBounds;
+import io.flotilla.broker.replication.partition.request.OffsetSearch;
+import io.flotilla.broker.replication.partition.request.OffsetSearchParams;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.storage.FinishedOffsets;
+import io.flotilla.broker.storage.FlushTask;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.ShareRetention;
+import io.flotilla.broker.storage.directory.PausedLog;
+import io.flotilla.broker.storage.directory.SpaceUse;
+import io.flotilla.broker.storage.producer.ActiveProducer;
+import io.flotilla.broker.storage.segment.CorruptLogException;
+import io.flotilla.broker.storage.segment.LogCorruption;
+import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.broker.storage.truncation.EpochEnd;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.Outcome;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.record.BatchValidator;
+import io.flotilla.model.record.TransactionMarker;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * This broker's replica of one partition. It switches roles as the metadata changes, passes requests to the current
+ * role, and goes offline when its log fails.
+ *
+ * <p>Public methods are thread-safe unless noted: they enqueue a task on the partition's loop, which runs tasks in call
+ * order and owns all mutable state. Client requests fail with OVERLOADED when the queue is full; cluster-internal
+ * events never do. The component that opened the log closes it, after {@link #stop}.
+ */
+public final class Partition implements FollowerPartition {
+    /** In place of a request's leader epoch, skips the epoch check. */
+    public static final int ANY_EPOCH = EpochEnd.NO_EPOCH;
+
+    /** Once a pause has deferred this many tasks, client requests fail with OVERLOADED. */
+    static final int DEFERRED_TASKS_MAX = 10_000;
+
+    private final Loop loop;
+    private final PartitionContext context;
+    private final ValidationQueue validations;
+    private final FlushScheduler syncs;
+    private final AsyncSegmentDeletion segmentDeletion;
+    private final CorruptionChecker corruptionChecker;
+    private final List<Runnable> stopCallbacks = new ArrayList<>();
+    private ReplicaRole role;
+    private volatile PartitionStatus status;
+
+    /** The leader's metadata as of {@link #status}; null in other roles. */
+    private volatile @Nullable CommittedPartition committedAsLeader;
+
+    /** Corruption was found after recovery, so the log's in-memory state still covers offsets above it. */
+    private boolean corruptSinceRecovery;
+
+    /** Tasks that reached the loop during a pause, in arrival order. The loop keeps serving other partitions. */
+    private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
+
+    private volatile boolean deferredFull;
+    private @Nullable Consumer<LogPause> pauseRequest;
+    private @Nullable LogPause activePause;
+    private long pausedAtNanos;
+
+    public Partition(PartitionConfig config, PartitionTopicConfig bounds) {
+        this.loop = config.loop();
+        this.context = new PartitionContext(
+                config,
+                bounds,
+                new LoopCallbacks(),
+                this::execute,
+                task -> execute(() -> guard(task)),
+                this::startCorruptionCheck);
+        this.syncs = new FlushScheduler(context, this::onSynced);
+        this.segmentDeletion = new AsyncSegmentDeletion(context, this::onSegmentsRenamed);
+        this.corruptionChecker = new CorruptionChecker(context);
+        PartitionLog log = config.log();
+        long highWatermark = Math.max(log.logStart(), Math.min(log.highWatermark(), log.logEnd()));
+        this.role = new InactiveReplica(Role.IDLE, ANY_EPOCH, highWatermark, () -> noLeader(ANY_EPOCH));
+        this.status = role.status();
+        this.validations = new ValidationQueue(context, () -> role instanceof LeaderReplica, this::appendInOrder);
+        registerListeners(log);
+    }
+
+    private void registerListeners(PartitionLog log) {
+        log.onCorruption(found -> checkForCorruption(found.offset()));
+        log.compaction().onReady(() -> execute(() -> guard(log::installCleanedSegments)));
+    }
+
+    public PartitionId id() {
+        return context.id();
+    }
+
+    /** The loop that runs this partition's callbacks. */
+    public Loop loop() {
+        return loop;
+    }
+
+    /** A snapshot taken at the end of a recent loop iteration. */
+    public PartitionStatus status() {
+        return status;
+    }
+
+    /** For fetches that bypass the loop. */
+    public CommittedLogPublisher publisher() {
+        return context.publisher();
+    }
+
+    /** The current log, which a move to another directory replaces. Only the loop may modify it. */
+    public PartitionLog log() {
+        return context.log();
+    }
+
+    /** The error for a write of this kind, if the log directory has too little space for it. Any thread. */
+    public Optional<FlotillaError> checkSpace(SpaceUse use) {
+        return context.space().hasRoomFor(use, 0)
+                ? Optional.empty()
+                : Optional.of(context.errors().noSpace(context.space().lowSpaceMessage()));
+    }
+
+    /** The error for an acks=all write, if this replica led below min ISR in a recent loop iteration. Any thread. */
+    public Optional<FlotillaError> checkMinIsr() {
+        return Optional.ofNullable(committedAsLeader)
+                .filter(CommittedPartition::belowMinIsr)
+                .map(context.errors()::notEnoughReplicas);
+    }
+
+    /** The leader's state, for the simulator's checks; empty in other roles. Loop thread only. */
+    public Optional<LeaderState> leaderState() {
+        return role instanceof LeaderReplica leader ? Optional.of(leader.state()) : Optional.empty();
+    }
+
+    @Override
+    public String toString() {
+        return id() + " " + status();
+    }
+
+    // ---- role changes --------------------------------------------------------------------------------------------
+
+    /**
+     * Applies metadata that names this broker as the leader; called for every change of the partition's state. An older
+     * leader epoch or partition epoch is ignored.
+     */
+    public void becomeLeader(CommittedPartition committed, long ownBrokerEpoch) {
+        execute(() -> makeLeader(committed, ownBrokerEpoch));
+    }
+
+    private void makeLeader(CommittedPartition committed, long ownBrokerEpoch) {
+        if (isTerminated() || isStale(committed.leaderEpoch())) {
+            return;
+        }
+        if (committed.leaderEpoch() == role.leaderEpoch()) { // one LeaderState per epoch: it tracks followers
+            if (role instanceof LeaderReplica leader) {
+                guard(() -> leader.onMetadata(committed));
+            }
+            return;
+        }
+        LogCorruption corruption = log().corruption();
+        if (corruptSinceRecovery && corruption != null) { // no writes until a restart has recovered the intact prefix
+            role = new ReadOnlyReplica(context, committed.leaderEpoch(), role.highWatermark(), corruption);
+            context.markDirty();
+            return;
+        }
+        guard(() -> {
+            LeaderStart start = new LeaderStart(
+                    context.services().brokerId(),
+                    ownBrokerEpoch,
+                    log().logEnd(),
+                    context.reportedOffset(),
+                    role.highWatermark());
+            role.end();
+            role = new LeaderReplica(
+                    context,
+                    new LeaderState(start, committed, context.settings().isr(), context.nowNanos()));
+            context.markDirty();
+        });
+    }
+
+    /** Applies metadata that names another leader, or none. An older leader epoch is ignored. */
+    public void becomeFollower(FollowerAssignment assignment) {
+        execute(() -> makeFollower(assignment));
+    }
+
+    private void makeFollower(FollowerAssignment assignment) {
+        int epoch = assignment.leaderEpoch();
+        if (isTerminated()
+                || isStale(epoch)
+                || (role instanceof FollowerReplica current && current.follows(assignment))) {
+            return;
+        }
+        guard(() -> {
+            long highWatermark = role.highWatermark();
+            role.end();
+            LogCorruption corruption = log().corruption();
+            if (assignment.leaderId() == PartitionState.NO_LEADER) {
+                role = corruption != null
+                        ? new ReadOnlyReplica(context, epoch, highWatermark, corruption)
+                        : new InactiveReplica(Role.IDLE, epoch, highWatermark, () -> noLeader(epoch));
+            } else if (corruption != null) {
+                FlotillaError error = context.errors().corrupt(corruption);
+                role = new InactiveReplica(Role.IDLE, epoch, highWatermark, () -> error);
+            } else {
+                FollowerReplica follower = new FollowerReplica(context, assignment, highWatermark);
+                role = follower;
+                follower.sendFetch();
+            }
+            context.markDirty();
+        });
+    }
+
+    private FlotillaError noLeader(int leaderEpoch) {
+        return context.errors().notLeader(PartitionState.NO_LEADER, leaderEpoch, Outcome.NOT_APPLIED);
+    }
+
+    /**
+     * Also checks the log's last epoch: otherwise a restarted broker with stale metadata would truncate its log to
+     * match a deposed leader.
+     */
+    private boolean isStale(int leaderEpoch) {
+        return leaderEpoch < role.leaderEpoch() || leaderEpoch < log().lastEpoch();
+    }
+
+    /** Applies a change of the topic's configuration. */
+    public void configure(PartitionTopicConfig bounds) {
+        execute(() -> {
+            boolean durabilityChanged = bounds.durability() != context.durability();
+            context.configure(bounds);
+            if (durabilityChanged) { // changes the reported offset, and whether an fsync is due
+                guard(() -> role.onSynced(context.nowNanos()));
+                context.markDirty();
+            }
+        });
+    }
+
+    /** For controlled shutdown (R14): rejects writes, lets pending acknowledgements complete, then resigns. */
+    public void drain() {
+        dispatch(ReplicaRole::drain);
+    }
+
+    /** Runs the task on the loop once no append awaits its acknowledgement. */
+    public void afterPendingAcks(Runnable task) {
+        dispatch(current -> current.afterPendingAcks(task));
+    }
+
+    /** Drains for a planned leader change. Writes resume while no controller is available to complete it (R13). */
+    public void drainAsPlanned() {
+        dispatch(ReplicaRole::drainAsPlanned);
+    }
+
+    /** Cancels the drain for a planned leader change that did not happen. */
+    public void cancelDrain() {
+        dispatch(ReplicaRole::cancelDrain);
+    }
+
+    /** Stops the replica permanently. {@code stopped} runs on the loop once no fsync or other log I/O is in flight. */
+    public void stop(Runnable stopped) {
+        execute(() -> {
+            if (!isTerminated()) {
+                role.end();
+                deactivate(Role.STOPPED, context.errors().stopped());
+            }
+            stopCallbacks.add(stopped);
+            maybeCompleteStopOrPause();
+        });
+    }
+
+    /** The caller must have ended the previous role. */
+    private void deactivate(Role next, FlotillaError error) {
+        syncs.end();
+        role = new InactiveReplica(next, role.leaderEpoch(), role.highWatermark(), () -> error);
+        status = role.status();
+        committedAsLeader = null;
+        publishCommittedLog();
+    }
+
+    private boolean isTerminated() {
+        return status.role() == Role.OFFLINE || status.role() == Role.STOPPED;
+    }
+
+    // ---- client requests -----------------------------------------------------------------------------------------
+
+    /** Appends batches to the leader's log and acknowledges them according to the request's acks. */
+    public void append(AppendRequest request, AppendCallback callback) {
+        if (!offer(() -> validations.add(request, callback))) {
+            context.rejectedProducers().add(request.batches());
+            request.reject(callback, overloaded());
+        }
+    }
+
+    private void appendInOrder(
+            AppendRequest request, Supplier<BatchValidator.Result> validation, AppendCallback callback) {
+        if (role instanceof LeaderReplica leader) {
+            guard(() -> leader.append(request, validation, callback));
+        } else {
+            context.rejectedProducers().add(request.batches());
+            guard(() -> request.reject(callback, role.unavailableError()));
+        }
+    }
+
+    /** Ends a transaction in this partition, and responds once its marker is committed. Safe to repeat. */
+    public void writeMarker(TransactionMarker marker, CallContext caller, ResultCallback<AppendResult> callback) {
+        submit(callback, () -> guard(() -> role.writeMarker(marker, caller, callback)));
+    }
+
+    /** Reads committed batches, waiting for them until the fetch's deadline. */
+    public Cancellation fetch(FetchParams params, ResultCallback<FetchResult> callback) {
+        return fetch(params, ReadClass.CONSUMER, callback);
+    }
+
+    /** A fetch of the broker's own, which must not queue behind those of consumers. */
+    public Cancellation fetch(FetchParams params, ReadClass readClass, ResultCallback<FetchResult> callback) {
+        DelayedFetch fetch = new DelayedFetch(params, readClass, callback);
+        submit(callback, () -> guard(() -> role.fetch(fetch)));
+        return () -> {
+            fetch.cancel();
+            dispatch(current -> current.cancel(fetch));
+        };
+    }
+
+    /** Serves ListOffsets. The caller runs the returned lookup off the loop. */
+    public void findOffset(OffsetSearchParams params, ResultCallback<OffsetSearch> callback) {
+        submit(callback, () -> guard(() -> role.findOffset(params, callback)));
+    }
+
+    /** Lists the producers that this replica remembers; works on leaders and followers. */
+    public void describeProducers(ResultCallback<List<ActiveProducer>> callback) {
+        submit(callback, () -> {
+            if (isTerminated()) {
+                callback.onFailure(role.unavailableError());
+            } else {
+                callback.onResult(log().producers().activeProducers());
+            }
+        });
+    }
+
+    /** Looks up the end offset of a leader epoch. */
+    public void findEpochEnd(EpochEndParams params, ResultCallback<EpochEndResult> callback) {
+        submit(callback, () -> guard(() -> role.findEpochEnd(params, callback)));
+    }
+
+    /**
+     * Returns the leader's log start and end offsets in this epoch, including uncommitted records and all appends
+     * submitted earlier. Tells a log's only writer, such as the group coordinator, where its next append will start.
+     */
+    public void findBounds(int leaderEpoch, ResultCallback<LogBounds> callback) {
+        submit(callback, () -> validations.afterQueued(() -> readBounds(leaderEpoch, callback)));
+    }
+
+    /** Runs the action on the loop if this replica is a leader that has lost contact with the cluster (R13). */
+    public void ifIsolated(Consumer<FlotillaError> action) {
+        dispatch(current -> {
+            if (current instanceof LeaderReplica leader && leader.isIsolated()) {
+                action.accept(context.errors().isolated());
+            }
+        });
+    }
+
+    private void readBounds(int leaderEpoch, ResultCallback<LogBounds> callback) {
+        FlotillaError error = role instanceof LeaderReplica
+                ? context.errors().checkLeaderEpoch(leaderEpoch, role.leaderEpoch())
+                : role.unavailableError();
+        if (error != null) {
+            callback.onFailure(error);
+        } else {
+            callback.onResult(new LogBounds(log().logStart(), log().logEnd()));
+        }
+    }
+
+    /** Advances the log start offset. The result is the low watermark: the smallest log start offset in the ISR. */
+    public void deleteRecords(DeleteRecordsParams params, ResultCallback<Long> callback) {
+        submit(callback, () -> guard(() -> role.deleteRecords(params, callback)));
+    }
+
+    /**
+     * Enforces retention on a leader; followers adopt its log start offset. Call periodically. May read the disk on the
+     * calling thread.
+     */
+    public void deleteOldSegments() {
+        if (log().shareRetention().groups().isEmpty() && exceedsRetention()) { // otherwise onFinished deletes
+            dispatch(ReplicaRole::deleteOldSegments);
+        }
+    }
+
+    /** Whether this replica leads, and has segments to delete unless a share group needs them. May read the disk. */
+    public boolean exceedsRetention() {
+        PartitionStatus seen = status;
+        if (seen.role() != Role.LEADER || log().corruption() != null) {
+            return false;
+        }
+        log().view().loadAppendTimes(context.services().clock().wallMs());
+        return log().retentionStartIfFinished(
+                                seen.highWatermark(), context.services().clock().expiryMs())
+                > seen.logStart();
+    }
+
+    /** Applies what the coordinators of {@code retention.share.groups} have committed, and enforces retention. */
+    public void onFinished(FinishedOffsets finished, List<ShareRetention.Progress> progress) {
+        dispatch(current -> {
+            if (!isTerminated() && log().corruption() == null) {
+                log().shareRetention().update(finished, progress, current.leaderEpoch(), current.highWatermark());
+                current.deleteOldSegments();
+                log().rollIfFull();
+                context.markDirty();
+            }
+        });
+    }
+
+    // ---- replication ---------------------------------------------------------------------------------------------
+
+    /** Handles a follower's request. A fetch may wait for records; the same follower's next fetch replaces it. */
+    public void onReplicaRequest(FollowerStream from, ReplicaRequest request, ReplicaResponseCallback callback) {
+        if (request.type() instanceof ReplicaRequestType.Report) {
+            loop.executeNonBlocking(() -> runOrDefer(() -> onReport(from, request, callback)));
+        } else {
+            dispatch(current -> current.onReplicaRequest(from, request, callback));
+        }
+    }
+
+    /** May run on a network thread, so it must not touch the disk. */
+    private void onReport(FollowerStream from, ReplicaRequest request, ReplicaResponseCallback callback) {
+        role.onReplicaRequest(from, request, callback);
+        if (role instanceof LeaderReplica) {
+            publishStatus();
+        }
+    }
+
+    /** Drops the requests of a closed stream. A closed stream does not prove that the follower is down. */
+    public void onReplicaStreamClosed(FollowerStream stream) {
+        dispatch(current -> current.onReplicaStreamClosed(stream));
+    }
+
+    /** The follower's process is known to be down: its stream closed and probe connections were then refused. */
+    public void onReplicaLost(FollowerStream stream) {
+        dispatch(current -> current.onReplicaLost(stream));
+    }
+
+    @Override
+    public void onStreamOpened(int leaderId) {
+        dispatch(current -> current.onStreamOpened(leaderId));
+    }
+
+    @Override
+    public void onResponse(int leaderId, ReceivedResponse response, Runnable consumed) {
+        execute(() -> {
+            guard(() -> role.onResponse(leaderId, response));
+            consumed.run();
+        });
+    }
+
+    /** Resolves the range of this replica to digest; works on leaders and followers. */
+    public void digestRange(DigestParams params, ResultCallback<DigestRange> callback) {
+        submit(callback, () -> resolveDigestRange(params, callback));
+    }
+
+    private void resolveDigestRange(DigestParams params, ResultCallback<DigestRange> callback) {
+        LogCorruption corruption = log().corruption();
+        FlotillaError error = context.errors().checkEpochWithoutHint(params.leaderEpoch(), role.leaderEpoch());
+        if (isTerminated()) {
+            error = role.unavailableError();
+        } else if (params.isScrub() && corruption != null) {
+            error = context.errors().corrupt(corruption);
+        }
+        if (error != null) {
+            callback.onFailure(error);
+            return;
+        }
+        DigestRange range = params.resolve(log(), role.highWatermark());
+        if (range == null) {
+            boolean belowStart = params.startOffset() >= 0 && params.startOffset() < log().logStart();
+            long offset = belowStart ? params.startOffset() : params.endOffset();
+            callback.onFailure(context.errors().outOfRange(offset, log().logStart(), role.highWatermark()));
+        } else {
+            callback.onResult(range);
+        }
+    }
+
+    // ---- log failures --------------------------------------------------------------------------------------------
+
+    /**
+     * Marks the log as corrupt and resigns, because a majority of the replicas holds different records (R19). Ignored
+     * if the leader epoch has changed since the comparison, or if the records have been deleted.
+     */
+    public void resignAsCorrupt(int leaderEpoch, LogCorruption found) {
+        execute(() -> {
+            if (leaderEpoch == role.leaderEpoch() && found.offset() >= log().logStart()) {
+                guard(() -> onCorruption(found));
+            }
+        });
+    }
+
+    /**
+     * Re-reads the log from an offset at which a reader got invalid bytes, off the loop. If the stored bytes are
+     * invalid too, marks the log as corrupt and resigns (R19, docs/design/replication.md).
+     */
+    public void checkForCorruption(long offset) {
+        execute(() -> startCorruptionCheck(offset));
+    }
+
+    private void startCorruptionCheck(long offset) {
+        if (isTerminated()) {
+            return;
+        }
+        corruptionChecker.check(offset, check -> {
+            LogCorruption corruption = check.corruption();
+            if (corruption != null
+                    && corruption.offset() >= log().logStart()) { // ignore records deleted in the meantime
+                onCorruption(corruption);
+            }
+            maybeCompleteStopOrPause();
+        });
+    }
+
+    /** Runs a step that uses the log, and handles an I/O failure or corruption that it finds. */
+    private void guard(Runnable step) {
+        try {
+            step.run();
+        } catch (DiskException failure) {
+            goOffline(failure);
+        } catch (CorruptLogException found) {
+            onCorruption(found.corruption());
+        }
+        publishCommittedLog();
+    }
+
+    private void publishCommittedLog() {
+        if (role instanceof LeaderReplica && activePause == null) {
+            publisher().publish(log(), role.highWatermark(), role.leaderEpoch());
+        } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && activePause == null) {
+            publisher().publishAsFollower(log(), role.highWatermark(), role.leaderEpoch());
+        } else {
+            publisher().withdraw();
+        }
+    }
+
+    /**
+     * R19: the records stay untouched, and the controller is notified once the corruption marker is durable. Requests
+     * fail until the metadata shows whether a healthy replica exists.
+     */
+    private void onCorruption(LogCorruption corruption) {
+        if (isTerminated() || corruptSinceRecovery) {
+            return;
+        }
+        try {
+            log().checkOnline();
+        } catch (DiskException directoryFailure) {
+            goOffline(directoryFailure);
+            return;
+        }
+        log().markCorrupt(corruption);
+        corruptSinceRecovery = true;
+        role.onLogFailed(new DiskException(DiskException.Kind.IO, corruption.description()));
+        deactivate(Role.IDLE, context.errors().corrupt(corruption));
+        corruptionChecker.writeMarker(marked -> {
+            context.services().listener().onCorrupt(id(), marked);
+            maybeCompleteStopOrPause();
+        });
+    }
+
+    private void goOffline(DiskException cause) {
+        if (!isTerminated()) {
+            role.onLogFailed(cause);
+            deactivate(Role.OFFLINE, context.errors().storage(Outcome.NOT_APPLIED, cause));
+            context.services().listener().onOffline(id(), cause);
+        }
+    }
+
+    // ---- background I/O and pauses -------------------------------------------------------------------------------
+
+    private void onSynced(FlushTask flushTask) {
+        guard(() -> {
+            if (syncs.complete(flushTask)) {
+                role.onSynced(context.nowNanos());
+            }
+            context.markDirty();
+        });
+        maybeCompleteStopOrPause();
+    }
+
+    private void onSegmentsRenamed() {
+        guard(log()::checkOnline);
+        context.markDirty();
+        maybeCompleteStopOrPause();
+    }
+
+    /**
+     * Pauses all access to the log so that it can switch directories. New fsyncs still start until the pause begins,
+     * because clients wait for them.
+     *
+     * @param onPaused called on the loop once no log I/O is in flight, and must not block; never called if the replica
+     *     stops first or another pause is requested
+     */
+    public void pause(Consumer<LogPause> onPaused) {
+        execute(() -> {
+            pauseRequest = onPaused;
+            maybeCompleteStopOrPause();
+        });
+    }
+
+    private void maybeCompleteStopOrPause() {
+        if (syncs.isBusy() || segmentDeletion.isBusy() || corruptionChecker.isBusy()) {
+            return;
+        }
+        List<Runnable> stopped = List.copyOf(stopCallbacks);
+        stopCallbacks.clear();
+        stopped.forEach(Runnable::run);
+        Consumer<LogPause> onPaused = pauseRequest;
+        if (onPaused != null && !isTerminated() && log().corruption() == null) {
+            pauseRequest = null;
+            pausedAtNanos = context.nowNanos();
+            // Straight to the loop: execute() would defer the task that ends the pause.
+            activePause = new LogPause(PausedLog.of(log()), end -> loop.execute(() -> resume(end)));
+            publishCommittedLog();
+            context.keepTicking();
+            onPaused.accept(activePause);
+        }
+    }
+
+    private void resume(LogPause.End end) {
+        activePause = null;
+        if (end.moved() != null) {
+            syncs.beforeMove();
+            context.moveTo(end.moved());
+            registerListeners(log());
+            guard(() -> role.onSynced(context.nowNanos()));
+        } else if (end.lost() != null) {
+            goOffline(end.lost());
+        }
+        context.markDirty();
+        while (activePause == null && !deferred.isEmpty()) { // a deferred task may pause again
+            deferred.remove().run();
+        }
+        deferredFull = deferred.size() >= DEFERRED_TASKS_MAX;
+    }
+
+    // ---- event loop ----------------------------------------------------------------------------------------------
+
+    private void dispatch(Consumer<ReplicaRole> event) {
+        execute(() -> guard(() -> event.accept(role)));
+    }
+
+    private void execute(Runnable task) {
+        loop.execute(() -> runOrDefer(task));
+    }
+
+    private void submit(ResultCallback<?> callback, Runnable request) {
+        if (!offer(request)) {
+            callback.onFailure(overloaded());
+        }
+    }
+
+    private boolean offer(Runnable request) {
+        return !deferredFull && loop.offer(() -> runOrDefer(request));
+    }
+
+    private void runOrDefer(Runnable task) {
+        if (activePause == null) {
+            task.run();
+        } else {
+            deferred.add(task);
+            deferredFull = deferred.size() >= DEFERRED_TASKS_MAX;
+        }
+    }
+
+    private FlotillaError overloaded() {
+        return FlotillaError.notApplied(ErrorCode.OVERLOADED, "the event loop queue for partition " + id() + " is full")
+                .withRetryAfterMs(50);
+    }
+
+    private void publishStatus() {
+        PartitionStatus before = status;
+        status = role.status();
+        committedAsLeader =
+                role instanceof LeaderReplica leader ? leader.state().committed() : null;
+        int isrGrowth = status.isrGrowthSince(before);
+        if (isrGrowth != 0) {
+            context.services().listener().onIsrResized(isrGrowth);
+        }
+        if (log().highWatermark() != role.highWatermark()) {
+            log().updateHighWatermark(role.highWatermark());
+        }
+        publishCommittedLog();
+    }
+
+    private final class LoopCallbacks implements LoopMember {
+        @Override
+        public void afterIteration(long nowNanos) {
+            if (activePause != null) { // resume() schedules another call
+                return;
+            }
+            guard(() -> {
+                role.afterIteration(nowNanos);
+                if (!isTerminated()) {
+                    if (log().corruption() == null) {
+                        syncs.maybeFlush();
+                    }
+                    segmentDeletion.maybeStart();
+                    publishStatus();
+                }
+            });
+        }
+
+        @Override
+        public boolean onTick(long nowNanos) {
+            if (activePause != null && nowNanos - pausedAtNanos >= LogPause.TIMEOUT_NANOS && activePause.expire()) {
+                resume(new LogPause.End(null, null));
+            }
+            if (activePause != null) {
+                return true;
+            }
+            boolean[] again = {false};
+            guard(() -> again[0] = role.onTick(nowNanos));
+            return syncs.onTick(nowNanos) || again[0];
+        }
+    }
+}

@@ -1,0 +1,220 @@
+package io.flotilla.broker.replication.partition.context;
+
+import io.flotilla.broker.loop.Loop;
+import io.flotilla.broker.loop.LoopMember;
+import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
+import io.flotilla.broker.storage.AppendedRange;
+import io.flotilla.broker.storage.Flusher;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.directory.DirectorySpace;
+import io.flotilla.broker.storage.directory.OpenLog;
+import io.flotilla.broker.storage.truncation.FollowerLog;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.Durability;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The log, services and topic configuration that a partition's roles share. Loop thread only unless noted. */
+public final class PartitionContext {
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionContext.class);
+
+    private final PartitionId id;
+    private volatile PartitionLog log;
+    private Flusher flusher;
+    private volatile DirectorySpace space;
+    private final PartitionSettings settings;
+    private final PartitionServices services;
+    private final Loop loop;
+    private final LoopMember member;
+    private final Executor executor;
+    private final Executor guarded;
+    private final PartitionErrors errors;
+    private final RejectedProducers rejectedProducers;
+    private final LongConsumer corruptionCheck;
+    private final CommittedLogPublisher publisher = new CommittedLogPublisher();
+    private PartitionTopicConfig topicConfig;
+
+    /**
+     * @param member the partition's loop callbacks
+     * @param executor enqueues a task for the partition
+     * @param guarded does the same for a task that may throw the log's exceptions
+     * @param corruptionCheck re-reads the log from an offset
+     */
+    public PartitionContext(
+            PartitionConfig config,
+            PartitionTopicConfig topicConfig,
+            LoopMember member,
+            Executor executor,
+            Executor guarded,
+            LongConsumer corruptionCheck) {
+        this.id = config.id();
+        this.log = config.log();
+        this.flusher = config.flusher();
+        this.space = config.space();
+        this.settings = config.settings();
+        this.services = config.services();
+        this.loop = config.loop();
+        this.member = member;
+        this.executor = executor;
+        this.guarded = guarded;
+        this.errors = new PartitionErrors(id, services.endpoints(), services.brokerId());
+        this.rejectedProducers = new RejectedProducers(id, services.rejectedProducers());
+        this.corruptionCheck = corruptionCheck;
+        this.topicConfig = topicConfig;
+        log.configure(topicConfig.log());
+    }
+
+    public PartitionId id() {
+        return id;
+    }
+
+    /** Any thread. */
+    public PartitionLog log() {
+        return log;
+    }
+
+    /** Switches to the log in its new directory. */
+    public void moveTo(OpenLog moved) {
+        log = moved.log();
+        flusher = moved.flusher();
+        space = moved.space();
+        log.configure(topicConfig.log());
+    }
+
+    public Flusher flusher() {
+        return flusher;
+    }
+
+    /** Any thread. */
+    public DirectorySpace space() {
+        return space;
+    }
+
+    public PartitionSettings settings() {
+        return settings;
+    }
+
+    public PartitionServices services() {
+        return services;
+    }
+
+    /** Runs the task on the loop, deferring it while the partition is paused. Any thread. */
+    public void execute(Runnable task) {
+        executor.execute(task);
+    }
+
+    /** As {@link #execute}; the partition handles an I/O failure or corruption that the task throws. */
+    void executeGuarded(Runnable task) {
+        guarded.execute(task);
+    }
+
+    /** Accounts for an append to the log, as leader or follower. */
+    public void onAppended(AppendedRange range) {
+        space.onAppended(range.bytes());
+        services.readers().onAppended(log.view(), range.baseOffset(), range.bytes());
+    }
+
+    public PartitionErrors errors() {
+        return errors;
+    }
+
+    /** Any thread. */
+    public RejectedProducers rejectedProducers() {
+        return rejectedProducers;
+    }
+
+    /** Any thread. */
+    public CommittedLogPublisher publisher() {
+        return publisher;
+    }
+
+    public PartitionTopicConfig topicConfig() {
+        return topicConfig;
+    }
+
+    public void configure(PartitionTopicConfig updated) {
+        topicConfig = updated;
+        log.configure(updated.log());
+    }
+
+    public Durability durability() {
+        return topicConfig.durability();
+    }
+
+    public long nowNanos() {
+        return services.clock().nanos();
+    }
+
+    /** This replica stores all offsets below this at the topic's durability. */
+    public long reportedOffset() {
+        return durability() == Durability.SYNCED ? log.durableEnd() : log.logEnd();
+    }
+
+    public FollowerLog followerLog() {
+        return new FollowerLog(log.logStart(), log.logEnd(), log.lastEpoch(), reportedOffset());
+    }
+
+    /** Re-reads the log, off the loop, from an offset at which a reader got invalid bytes. */
+    public void checkForCorruption(long offset) {
+        corruptionCheck.accept(offset);
+    }
+
+    /** Sends a request to the leader, batched with those of other partitions in this loop iteration. */
+    public void sendToLeader(int leaderId, ReplicaRequest request) {
+        services.leaders().enqueue(leaderId, id, request);
+        loop.markDirty(services.leaders());
+    }
+
+    public void markDirty() {
+        loop.markDirty(member);
+    }
+
+    public void keepTicking() {
+        loop.keepTicking(member);
+    }
+
+    /** Deletes the records below the offset, if there are any, and logs the deletion. */
+    public void advanceLogStart(long offset, String cause) {
+        long start = log.logStart();
+        log.advanceLogStart(offset);
+        logDeletion(start, offset, cause);
+    }
+
+    /** Logs that the offsets in {@code [start, end)} were deleted, unless the range is empty. */
+    public void logDeletion(long start, long end, String cause) {
+        if (start < end) {
+            LOG.info("Deleted offsets {} to {} of partition {}: {}", start, end - 1, id, cause);
+        }
+    }
+
+    /** The producer snapshot for a log that restarts at the offset; null if it would be empty. */
+    public @Nullable ByteBuffer producersBelow(long offset) {
+        return log().producers().encodeBelow(offset, services().clock().expiryMs());
+    }
+
+    /** The status of a leader or follower, with the log's current offsets. */
+    public PartitionStatus status(
+            PartitionStatus.Role role, int leader, int epoch, List<Integer> isr, long highWatermark, long lag) {
+        PartitionLog log = log();
+        boolean leads = role == PartitionStatus.Role.LEADER;
+        long removableEnd = log.compaction().markerCleanupOffset();
+        boolean keepsMarkers = leads && log.producers().lastMarkerOffset() >= removableEnd;
+        return new PartitionStatus(
+                role,
+                leader,
+                epoch,
+                isr,
+                log.logStart(),
+                log.logEnd(),
+                reportedOffset(),
+                highWatermark,
+                lag,
+                leads ? highWatermark - log.lastStableOffset(highWatermark) : 0,
+                keepsMarkers ? Math.max(0, log.compaction().cleanedOffset() - removableEnd) : 0);
+    }
+}

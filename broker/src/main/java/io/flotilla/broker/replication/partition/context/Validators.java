@@ -1,0 +1,22 @@
+package io.flotilla.broker.replication.partition.context;
+
+import io.flotilla.broker.storage.segment.DecompressionLimit;
+import java.util.concurrent.Executor;
+
+/**
+ * A broker's threads for validating produced batches. A thread holds one decompressed batch at a time, so the thread
+ * counts bound the memory. Does not own the executors.
+ *
+ * @param small a few threads, for requests that need at most {@link DecompressionLimit#SMALL_BYTES_MAX}
+ * @param large one thread for all others, which therefore cannot delay the small ones
+ */
+public record Validators(Executor small, Executor large) {
+    /** One executor for all sizes. */
+    public Validators(Executor all) {
+        this(all, all);
+    }
+
+    public Executor forCost(long bytes) {
+        return bytes <= DecompressionLimit.SMALL_BYTES_MAX ? small : large;
+    }
+}

@@ -1,0 +1,156 @@
+package io.flotilla.broker.replication.partition.leader;
+
+import io.flotilla.broker.replication.partition.context.PartitionContext;
+import io.flotilla.broker.replication.partition.request.AppendCallback;
+import io.flotilla.broker.replication.partition.request.AppendRequest;
+import io.flotilla.broker.replication.partition.request.AppendResult;
+import io.flotilla.broker.storage.segment.CorruptLogException;
+import io.flotilla.broker.storage.segment.LogTruncatedException;
+import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.broker.storage.segment.SequenceSearch;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.CorruptBatchException;
+import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.SparseSequence;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Completes the retry of a batch with a {@link SparseSequence}: waits in {@link PendingAcks} until the part of the log
+ * that may hold the original is committed, then finds and compares it on a reader thread.
+ */
+final class SparseRetry implements AppendCallback {
+    private static final int HEADERS_MAX = 100_000;
+
+    private final PartitionContext context;
+    private final AppendRequest request;
+    private final AppendCallback callback;
+
+    SparseRetry(PartitionContext context, AppendRequest request, AppendCallback callback) {
+        this.context = context;
+        this.request = request;
+        this.callback = callback;
+    }
+
+    @Override
+    public void onAcknowledged(AppendResult committed) {
+        LogView view = context.log().view();
+        if (view.logEnd() <= committed.baseOffset()) {
+            onFailed(FlotillaError.unknown(ErrorCode.KAFKA_STORAGE_ERROR, "the log is corrupt and cannot be searched"));
+            return;
+        }
+        try {
+            context.services()
+                    .readers()
+                    .executor(view, view.logStart(), ReadClass.LOOKUP)
+                    .execute(() -> lookUp(view, committed));
+        } catch (RejectedExecutionException e) {
+            onFailed(FlotillaError.unknown(ErrorCode.LEADER_NOT_AVAILABLE, "the broker is shutting down"));
+        }
+    }
+
+    @Override
+    public void onFailed(FlotillaError error) {
+        request.reject(callback, error);
+    }
+
+    private void lookUp(LogView view, AppendResult committed) {
+        BatchView stored;
+        try {
+            stored = findOriginal(view, committed.baseOffset());
+        } catch (FlotillaException e) {
+            onFailed(e.error());
+            return;
+        } catch (LogTruncatedException | CorruptLogException | CorruptBatchException | DiskException e) {
+            onFailed(FlotillaError.unknown(
+                    ErrorCode.KAFKA_STORAGE_ERROR, "the log could not be searched: " + e.getMessage()));
+            return;
+        }
+        callback.onConsumed();
+        callback.onAcknowledged(new AppendResult(
+                stored.baseOffset(),
+                stored.lastOffset(),
+                committed.leaderEpoch(),
+                -1,
+                committed.logStartOffset(),
+                committed.durability(),
+                true));
+    }
+
+    private BatchView findOriginal(LogView view, long baseOffsetMax) {
+        if (request.context().expired(context.nowNanos())) {
+            throw context.errors().expired().exception();
+        }
+        BatchView retry = BatchView.at(request.batches(), request.batches().position());
+        SequenceSearch.Result result =
+                new SequenceSearch(view, retry.producerId(), SparseSequence.of(retry), HEADERS_MAX).run(baseOffsetMax);
+        if (!(result instanceof SequenceSearch.Found found)) {
+            throw error((SequenceSearch.Missing) result).exception();
+        }
+        BatchView stored = found.batch();
+        boolean compressed = retry.codec() != Codec.NONE;
+        boolean sameShape =
+                stored.lastOffsetDelta() == retry.lastOffsetDelta() && (compressed || stored.codec() == Codec.NONE);
+        if (sameShape
+                && (stored.recordCount() < retry.recordCount() || (compressed && stored.deleteHorizonMs() >= 0))) {
+            throw unverifiable("its batch at offset " + stored.baseOffset() + " was compacted")
+                    .exception();
+        }
+        if (!sameShape || !haveSameRecords(stored, retry)) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.INVALID_REQUEST,
+                            "the sequence was already used for different records, stored at offset "
+                                    + stored.baseOffset() + "; use a higher sequence for each new request")
+                    .exception();
+        }
+        return stored;
+    }
+
+    private static boolean haveSameRecords(BatchView stored, BatchView retry) {
+        if (retry.codec() != Codec.NONE) { // no memory is reserved to decompress them
+            return stored.codec() == retry.codec() && stored.payload().equals(retry.payload());
+        }
+        boolean timestampsRewritten = stored.hasAppendTimestamps() || stored.deleteHorizonMs() >= 0;
+        RecordReader left = RecordReader.of(stored);
+        RecordReader right = RecordReader.of(retry);
+        while (left.next() && right.next()) {
+            boolean defaultTimestamps =
+                    left.timestampMs() == stored.baseTimestampMs() && right.timestampMs() == retry.baseTimestampMs();
+            boolean same = (timestampsRewritten || defaultTimestamps || left.timestampMs() == right.timestampMs())
+                    && Objects.equals(left.key(), right.key())
+                    && Objects.equals(left.value(), right.value())
+                    && left.hasSameHeaderBytes(right);
+            if (!same) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static FlotillaError error(SequenceSearch.Missing reason) {
+        return switch (reason) {
+            case NEVER_STORED ->
+                FlotillaError.notApplied(
+                        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                        "the sequence was never stored in this partition, and a higher one was;"
+                                + " send these records with a new, higher sequence");
+            case POSSIBLY_REMOVED -> unverifiable("retention or compaction has removed that part of the log");
+            case LIMIT_REACHED ->
+                unverifiable("the search reached its limit of " + HEADERS_MAX + " batches or "
+                        + SequenceSearch.VERIFIED_BYTES_MAX + " bytes");
+        };
+    }
+
+    private static FlotillaError unverifiable(String reason) {
+        return FlotillaError.unknown(
+                ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                "the sequence is too old to verify: " + reason + "; skip these records, or risk duplicates and send"
+                        + " them with a new, higher sequence");
+    }
+}

@@ -1,0 +1,88 @@
+package io.flotilla.broker.request.api;
+
+import io.flotilla.broker.coordinator.runtime.InternalTopic;
+import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.broker.peer.controller.ControllerForwarder;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.GrowOffsetsTopicOperation;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the controller to add replicas to an internal topic that was created before all brokers had registered. Brokers
+ * ask because the controller does not know the configured replication factor. Owned by the metadata loop.
+ */
+public final class InternalTopicGrower implements MetadataListener {
+    private static final Logger LOG = LoggerFactory.getLogger(InternalTopicGrower.class);
+    private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final InternalTopic topic;
+    private final ControllerForwarder controller;
+    private final ControlLoop loop;
+    private final boolean enabled;
+    private MetadataImage image = MetadataImage.EMPTY;
+    private boolean pending;
+
+    /** @param replicationFactor as configured for the topic; any value but 0 disables growth */
+    public InternalTopicGrower(
+            InternalTopic topic, ControllerForwarder controller, ControlLoop loop, int replicationFactor) {
+        this.topic = topic;
+        this.controller = controller;
+        this.loop = loop;
+        this.enabled = replicationFactor == 0;
+    }
+
+    @Override
+    public void onChange(MetadataChange change) {
+        image = change.after();
+        maybeGrow();
+    }
+
+    private void maybeGrow() {
+        if (!enabled || pending || image.featureLevel() < FeatureRange.KAFKA_PARITY || !canGrow()) {
+            return;
+        }
+        pending = true;
+        AdministrativeOperation operation = AdministrativeOperation.newBuilder()
+                .setGrowOffsetsTopic(GrowOffsetsTopicOperation.newBuilder()
+                        .setKv(topic.name().equals(InternalTopics.KV))
+                        .setTransactionState(topic.name().equals(InternalTopics.TRANSACTION_STATE)))
+                .build();
+        controller.administer(operation, topic.caller()).whenComplete(this::onResponse);
+    }
+
+    private boolean canGrow() {
+        return topic.in(image).stream()
+                .flatMap(found -> found.partitions().stream())
+                .anyMatch(partition -> image.replicasToAdd(partition) > 0);
+    }
+
+    /** Any thread. */
+    private void onResponse(@Nullable AdministrativeResult result, @Nullable Throwable failure) {
+        if (failure != null) {
+            LOG.warn(
+                    "Failed to add replicas to {}, will retry: {}",
+                    topic.name(),
+                    StatusErrors.ofFailure(CallbackFuture.cause(failure)));
+        } else if (result != null && result.getGrowOffsetsTopic().getPartitions() > 0) {
+            LOG.info(
+                    "Adding replicas to {} partitions of {} to reach the default replication factor",
+                    result.getGrowOffsetsTopic().getPartitions(),
+                    topic.name());
+        }
+        loop.after(failure == null ? RECHECK_NANOS : RETRY_NANOS, () -> {
+            pending = false;
+            maybeGrow();
+        });
+    }
+}

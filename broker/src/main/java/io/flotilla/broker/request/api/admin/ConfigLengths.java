@@ -1,0 +1,45 @@
+package io.flotilla.broker.request.api.admin;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.DeadLetterPrincipal;
+import io.flotilla.proto.v1.AlterConfigsRequest;
+import io.flotilla.proto.v1.CreateTopicsRequest;
+import java.util.Optional;
+
+/**
+ * Limits the length of config keys and values, since even a valid number can have any number of leading zeros. Checked
+ * on the broker, so that oversized requests stay out of the Raft log and old commands replay unchanged.
+ */
+public final class ConfigLengths {
+    public static final int CHARS_MAX = 256;
+
+    private ConfigLengths() {}
+
+    static Optional<FlotillaError> check(CreateTopicsRequest request) {
+        return request.getTopicsList().stream()
+                .flatMap(topic -> topic.getConfigsMap().entrySet().stream())
+                .flatMap(config -> check(config.getKey(), config.getValue()).stream())
+                .findFirst();
+    }
+
+    static Optional<FlotillaError> check(AlterConfigsRequest request) {
+        return request.getAlterationsList().stream()
+                .flatMap(alteration -> alteration.getChangesList().stream())
+                .filter(change -> !change.getKey().equals(DeadLetterPrincipal.KEY))
+                .flatMap(change -> check(change.getKey(), change.getValue()).stream())
+                .findFirst();
+    }
+
+    private static Optional<FlotillaError> check(String key, String value) {
+        return tooLong("a config key", key).or(() -> tooLong("the value of '" + key + "'", value));
+    }
+
+    private static Optional<FlotillaError> tooLong(String subject, String text) {
+        return text.length() <= CHARS_MAX
+                ? Optional.empty()
+                : Optional.of(FlotillaError.notApplied(
+                        ErrorCode.INVALID_CONFIG,
+                        subject + " has " + text.length() + " characters; use at most " + CHARS_MAX));
+    }
+}

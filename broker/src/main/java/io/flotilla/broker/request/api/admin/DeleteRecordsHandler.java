@@ -1,0 +1,136 @@
+package io.flotilla.broker.request.api.admin;
+
+import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.TrimReplicaRequest;
+import io.flotilla.proto.v1.DeleteRecordsRequest;
+import io.flotilla.proto.v1.DeleteRecordsResponse;
+import io.flotilla.proto.v1.DeleteRecordsResult;
+import io.flotilla.proto.v1.RecordsToDelete;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** Handles DeleteRecords by forwarding each partition to its leader. Thread-safe. */
+final class DeleteRecordsHandler {
+    private static final int PARTITIONS_MAX = 10_000;
+    private static final long TIMEOUT_MS_MAX = 30_000;
+    /** Round-trip allowance, so that the leader reports a timeout before the call expires. */
+    private static final long ROUND_TRIP_MS = 1_000;
+
+    private static final long MS = 1_000_000L;
+
+    private final PeerClient peers;
+    private final Supplier<MetadataImage> image;
+    private final Clock clock;
+
+    DeleteRecordsHandler(PeerClient peers, Supplier<MetadataImage> image, Clock clock) {
+        this.peers = peers;
+        this.image = image;
+        this.clock = clock;
+    }
+
+    /** Errors are reported per partition. */
+    CompletionStage<DeleteRecordsResponse> delete(DeleteRecordsRequest request, CallContext caller) {
+        int count = request.getPartitionsCount();
+        if (count < 1 || count > PARTITIONS_MAX) {
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.INVALID_REQUEST, count + " partitions in one call; send 1 to " + PARTITIONS_MAX)
+                    .exception());
+        }
+        MetadataImage now = image.get();
+        long timeoutMs = timeoutMs(request, caller);
+        List<CompletableFuture<DeleteRecordsResult>> results = request.getPartitionsList().stream()
+                .map(entry -> delete(entry, now, timeoutMs))
+                .toList();
+        return CompletableFutures.allAsList(results)
+                .thenApply(all ->
+                        DeleteRecordsResponse.newBuilder().addAllResults(all).build());
+    }
+
+    private long timeoutMs(DeleteRecordsRequest request, CallContext caller) {
+        long requested = request.getTimeoutMs() > 0 ? request.getTimeoutMs() : TIMEOUT_MS_MAX;
+        long left = caller.deadlineNanos() == Long.MAX_VALUE
+                ? TIMEOUT_MS_MAX
+                : (caller.deadlineNanos() - clock.nanos()) / MS - 2 * ROUND_TRIP_MS;
+        return Math.max(1, Math.min(Math.min(requested, left), TIMEOUT_MS_MAX));
+    }
+
+    private CompletableFuture<DeleteRecordsResult> delete(RecordsToDelete entry, MetadataImage now, long timeoutMs) {
+        TopicImage topic = now.topics().named(entry.getTopic()).orElse(null);
+        if (topic == null) {
+            return refused(entry, unknown("topic " + entry.getTopic() + " does not exist"));
+        }
+        if (now.isInternalTopic(topic.name())) {
+            return refused(
+                    entry,
+                    FlotillaError.notApplied(
+                            ErrorCode.POLICY_VIOLATION,
+                            "topic " + topic.name() + " is internal; its records cannot be deleted manually"));
+        }
+        PartitionState state = topic.partition(entry.getPartition()).orElse(null);
+        if (state == null) {
+            return refused(
+                    entry,
+                    unknown("topic " + topic.name() + " has partitions 0 to "
+                            + (topic.partitions().size() - 1) + ", not " + entry.getPartition()));
+        }
+        if (!state.hasLeader()) {
+            return refused(
+                    entry,
+                    FlotillaError.notApplied(
+                            ErrorCode.LEADER_NOT_AVAILABLE,
+                            "partition " + entry.getPartition() + " of topic " + topic.name()
+                                    + " has no leader at the moment"));
+        }
+        PartitionId id = new PartitionId(topic.id(), entry.getPartition());
+        TrimReplicaRequest trim = trim(entry, id, now, timeoutMs);
+        return peers.trimReplica(new PeerClient.Target(state.leader(), now, timeoutMs + ROUND_TRIP_MS), trim)
+                .handle((response, failure) -> failure == null
+                        ? result(entry)
+                                .setLowWatermark(response.getLowWatermark())
+                                .build()
+                        : failed(entry, StatusErrors.ofFailure(failure)));
+    }
+
+    private static TrimReplicaRequest trim(RecordsToDelete entry, PartitionId id, MetadataImage now, long timeoutMs) {
+        return TrimReplicaRequest.newBuilder()
+                .setClusterId(now.clusterId())
+                .setTopicId(Ids.bytes(id.topic()))
+                .setPartition(id.partition())
+                .setOffset(entry.getOffset())
+                .setTimeoutMs((int) timeoutMs)
+                .build();
+    }
+
+    private static FlotillaError unknown(String message) {
+        return FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message);
+    }
+
+    private static CompletableFuture<DeleteRecordsResult> refused(RecordsToDelete entry, FlotillaError error) {
+        return CompletableFuture.completedFuture(failed(entry, error));
+    }
+
+    private static DeleteRecordsResult failed(RecordsToDelete entry, FlotillaError error) {
+        return result(entry)
+                .setLowWatermark(-1)
+                .setError(Errors.toMessage(error))
+                .build();
+    }
+
+    private static DeleteRecordsResult.Builder result(RecordsToDelete entry) {
+        return DeleteRecordsResult.newBuilder().setTopic(entry.getTopic()).setPartition(entry.getPartition());
+    }
+}

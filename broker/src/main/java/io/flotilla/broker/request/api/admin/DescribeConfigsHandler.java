@@ -1,0 +1,209 @@
+package io.flotilla.broker.request.api.admin;
+
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.DeadLetterPrincipal;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.v1.ConfigEntry;
+import io.flotilla.proto.v1.ConfigResource;
+import io.flotilla.proto.v1.ConfigSource;
+import io.flotilla.proto.v1.DescribeConfigsRequest;
+import io.flotilla.proto.v1.DescribeConfigsResponse;
+import io.flotilla.proto.v1.DescribeConfigsResult;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Handles DescribeConfigs: effective values and their sources, from the metadata and the static config. */
+final class DescribeConfigsHandler {
+    private static final List<String> REPLICATION_FACTORS =
+            List.of(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR.key(), "offsets.topic.replication.factor");
+
+    private final StaticBrokerConfig own;
+
+    DescribeConfigsHandler(StaticBrokerConfig own) {
+        this.own = own;
+    }
+
+    DescribeConfigsResponse describe(DescribeConfigsRequest request, MetadataImage image, CallContext caller) {
+        DescribeConfigsResponse.Builder response = DescribeConfigsResponse.newBuilder();
+        for (ConfigResource resource : request.getResourcesList()) {
+            response.addResults(describe(resource, image, caller).setResource(resource));
+        }
+        return response.build();
+    }
+
+    private DescribeConfigsResult.Builder describe(ConfigResource resource, MetadataImage image, CallContext caller) {
+        return switch (resource.getType()) {
+            case CONFIG_RESOURCE_TYPE_TOPIC ->
+                image.topics()
+                        .named(resource.getName())
+                        .map(topic -> topic(topic.configs(), image))
+                        .orElseGet(() -> refused(
+                                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                                "there is no topic named '" + resource.getName() + "'"));
+            case CONFIG_RESOURCE_TYPE_BROKER ->
+                resource.getName().isEmpty()
+                        ? everyBroker(image.brokerConfigs())
+                        : broker(resource.getName(), image, caller);
+            case CONFIG_RESOURCE_TYPE_GROUP ->
+                GroupConfigKey.validateGroup(resource.getName())
+                        .map(invalid -> refused(ErrorCode.INVALID_REQUEST, invalid))
+                        .orElseGet(() -> group(resource.getName(), image));
+            default ->
+                refused(
+                        ErrorCode.INVALID_REQUEST,
+                        "a resource of type " + resource.getType()
+                                + " has no configs; only topics, brokers and groups do");
+        };
+    }
+
+    DescribeConfigsResult.Builder topic(Map<String, String> overrides, MetadataImage image) {
+        BrokerConfigsImage configs = image.brokerConfigs();
+        DescribeConfigsResult.Builder result = DescribeConfigsResult.newBuilder();
+        Map<String, ConfigEntry> entries = new TreeMap<>();
+        for (TopicConfigKey key : TopicConfigKey.values()) {
+            entries.put(
+                    key.key(),
+                    entry(key.key(), key.defaultValue(), ConfigSource.CONFIG_SOURCE_DEFAULT)
+                            .setReadOnly(key == TopicConfigKey.DURABILITY)
+                            .build());
+        }
+        own.topicDefaults().forEach(setting -> entries.put(setting.key(), ofFile(setting)));
+        for (BrokerConfigKey key : BrokerConfigKey.values()) {
+            key.topicKey()
+                    .map(TopicConfigKey::key)
+                    .filter(image.topics().defaults()::containsKey)
+                    .ifPresent(name -> entries.put(name, clusterDefault(name, key, configs)));
+        }
+        overrides.forEach((key, value) -> entries.computeIfPresent(
+                key,
+                (same, behind) -> behind.toBuilder()
+                        .setValue(value)
+                        .setSource(ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC)
+                        .build()));
+        return result.addAllEntries(entries.values());
+    }
+
+    private static DescribeConfigsResult.Builder group(String group, MetadataImage image) {
+        Map<String, ConfigEntry.Builder> entries = new TreeMap<>();
+        for (GroupConfigKey key : GroupConfigKey.values()) {
+            entries.put(key.key(), entry(key.key(), key.defaultValue(), ConfigSource.CONFIG_SOURCE_DEFAULT));
+        }
+        image.brokerConfigs()
+                .groupDefaults()
+                .forEach((key, value) -> entries.put(key, entry(key, value, ConfigSource.CONFIG_SOURCE_STATIC_BROKER)));
+        image.groupOverrides(group)
+                .forEach((key, value) -> entries.put(key, entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_GROUP)));
+        entries.remove(DeadLetterPrincipal.KEY);
+        DescribeConfigsResult.Builder result = DescribeConfigsResult.newBuilder();
+        entries.values().forEach(result::addEntries);
+        return result;
+    }
+
+    private static ConfigEntry clusterDefault(String name, BrokerConfigKey key, BrokerConfigsImage configs) {
+        ConfigSource source = ConfigSource.CONFIG_SOURCE_DEFAULT;
+        if (configs.of(BrokerConfigsImage.ALL).containsKey(key.key())) {
+            source = ConfigSource.CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER;
+        } else if (configs.of(BrokerConfigsImage.STATIC_LOCAL).containsKey(key.key())
+                || configs.of(BrokerConfigsImage.STATIC_CONTROLLER).containsKey(key.key())) {
+            source = ConfigSource.CONFIG_SOURCE_STATIC_BROKER;
+        }
+        return entry(name, configs.value(BrokerConfigsImage.ALL, key), source).build();
+    }
+
+    private static ConfigEntry ofFile(StaticBrokerConfig.Setting setting) {
+        ConfigSource source =
+                setting.given() ? ConfigSource.CONFIG_SOURCE_STATIC_BROKER : ConfigSource.CONFIG_SOURCE_DEFAULT;
+        return entry(setting.key(), setting.value(), source).build();
+    }
+
+    private static DescribeConfigsResult.Builder everyBroker(BrokerConfigsImage configs) {
+        DescribeConfigsResult.Builder result = DescribeConfigsResult.newBuilder();
+        configs.of(BrokerConfigsImage.ALL)
+                .forEach((key, value) ->
+                        result.addEntries(entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER)));
+        return result;
+    }
+
+    private DescribeConfigsResult.Builder broker(String name, MetadataImage image, CallContext caller) {
+        if (!name.equals(Integer.toString(own.brokerId()))) {
+            return elsewhere(name, image, caller);
+        }
+        Map<String, ConfigEntry> entries = new TreeMap<>();
+        for (BrokerConfigKey key : BrokerConfigKey.values()) {
+            entries.put(
+                    key.key(),
+                    entry(key.key(), key.defaultValue(), ConfigSource.CONFIG_SOURCE_DEFAULT)
+                            .build());
+        }
+        for (StaticBrokerConfig.Setting setting : own.settings()) {
+            entries.put(
+                    setting.key(),
+                    ofFile(setting).toBuilder()
+                            .setReadOnly(BrokerConfigKey.named(setting.key()).isEmpty())
+                            .build());
+        }
+        BrokerConfigsImage configs = image.brokerConfigs();
+        for (BrokerConfigKey key : BrokerConfigKey.values()) {
+            if (key.isClusterWide() && image.featureLevel() >= FeatureRange.CLUSTER_DEFAULTS) {
+                entries.put(key.key(), clusterDefault(key.key(), key, configs));
+            }
+        }
+        configs.of(BrokerConfigsImage.ALL)
+                .forEach((key, value) -> entries.put(
+                        key,
+                        entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER)
+                                .build()));
+        configs.of(own.brokerId())
+                .forEach((key, value) -> entries.put(
+                        key,
+                        entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER)
+                                .build()));
+        for (String key : REPLICATION_FACTORS) {
+            entries.computeIfPresent(key, (same, entry) -> resolveReplicationFactor(entry, image));
+        }
+        return DescribeConfigsResult.newBuilder().addAllEntries(entries.values());
+    }
+
+    /** Replaces 0 (automatic) with the effective replication factor, because tools pass the value to CreateTopics. */
+    private static ConfigEntry resolveReplicationFactor(ConfigEntry entry, MetadataImage image) {
+        int automatic = Math.max(1, image.defaultReplicationFactor());
+        return entry.getValue().equals("0")
+                ? entry.toBuilder().setValue(Integer.toString(automatic)).build()
+                : entry;
+    }
+
+    private DescribeConfigsResult.Builder elsewhere(String name, MetadataImage image, CallContext caller) {
+        Optional<BrokerRegistration> known = image.brokers().all().stream()
+                .filter(broker -> name.equals(Integer.toString(broker.brokerId())))
+                .findFirst();
+        return known.isEmpty()
+                ? refused(ErrorCode.BROKER_ID_NOT_REGISTERED, "there is no broker '" + name + "'")
+                : refused(
+                        ErrorCode.INVALID_REQUEST,
+                        "broker " + own.brokerId() + " cannot describe the static config of broker " + name
+                                + "; send the request to that broker"
+                                + known.get()
+                                        .clientEndpoint(caller.clientListener())
+                                        .map(endpoint -> " at " + endpoint)
+                                        .orElse(""));
+    }
+
+    private static ConfigEntry.Builder entry(String key, String value, ConfigSource source) {
+        return ConfigEntry.newBuilder().setKey(key).setValue(value).setSource(source);
+    }
+
+    private static DescribeConfigsResult.Builder refused(ErrorCode code, String message) {
+        return DescribeConfigsResult.newBuilder().setError(Errors.toMessage(FlotillaError.notApplied(code, message)));
+    }
+}

@@ -1,0 +1,185 @@
+package io.flotilla.broker.request.network;
+
+import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.MessageBytes;
+import io.flotilla.model.wire.OutgoingMarshaller;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.util.AsciiString;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Puts a gRPC server under a {@link MemoryBudget}. Thread-safe; holds nothing to close.
+ *
+ * <p>gRPC's public API reveals a message's size only after buffering it, so this hooks into its Netty pipeline through
+ * the protocol negotiator, an internal API that may change with the gRPC version.
+ */
+public final class ClientTransport {
+    private final MemoryBudget budget;
+    private final int messageBytesMax;
+    private final ResponseWriters writers;
+    private final Clock clock;
+    private final ThrottledWarning evictions;
+    private final Set<ChannelHandlerContext> connections = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger streams = new AtomicInteger();
+
+    /** @param readers read file-backed responses */
+    public ClientTransport(MemoryBudget budget, int messageBytesMax, LogReaders readers, Clock clock) {
+        this.budget = budget;
+        this.messageBytesMax = messageBytesMax;
+        this.writers =
+                new ResponseWriters(budget, slice -> slice == null ? readers.cached() : readers.executor(slice), clock);
+        this.clock = clock;
+        this.evictions = new ThrottledWarning(ClientTransport.class, clock);
+    }
+
+    /**
+     * Adds the services, and replaces the builder's executor, message limit, window and negotiator.
+     *
+     * @param interceptors see serialized messages, and have a {@link CallControl}
+     * @param kafka adds the handlers of a connection that does not speak HTTP
+     */
+    public NettyServerBuilder configure(
+            NettyServerBuilder builder,
+            List<ServerServiceDefinition> services,
+            List<ServerInterceptor> interceptors,
+            Consumer<Channel> kafka) {
+        services.forEach(service -> builder.addService(budgeted(service, interceptors)));
+        return builder.directExecutor()
+                .maxInboundMessageSize(messageBytesMax)
+                .flowControlWindow(RequestReader.INITIAL_WINDOW_BYTES)
+                .protocolNegotiator(new Negotiator(InternalProtocolNegotiators.serverPlaintext(), kafka));
+    }
+
+    private static ServerServiceDefinition budgeted(
+            ServerServiceDefinition service, List<ServerInterceptor> interceptors) {
+        Set<String> chunked = service.getServiceDescriptor().getMethods().stream()
+                .filter(method -> method.getResponseMarshaller() instanceof OutgoingMarshaller)
+                .map(MethodDescriptor::getFullMethodName)
+                .collect(Collectors.toSet());
+        return ServerInterceptors.intercept(
+                ServerInterceptors.intercept(
+                        ServerInterceptors.useMarshalledMessages(service, MessageBytes.UNPARSED), interceptors),
+                new ServerInterceptor() {
+                    @Override
+                    @SuppressWarnings("unchecked") // UNPARSED makes Q and R InputStream
+                    public <Q, R> ServerCall.Listener<Q> interceptCall(
+                            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+                        BudgetedCall budgeted = new BudgetedCall(
+                                (ServerCall<InputStream, InputStream>) call,
+                                ClientConnection.opening(),
+                                chunked.contains(call.getMethodDescriptor().getFullMethodName()));
+                        return (ServerCall.Listener<Q>)
+                                budgeted.start((ServerCallHandler<InputStream, InputStream>) next, headers);
+                    }
+                });
+    }
+
+    /** Closes every socket. Clients see UNAVAILABLE and retry; gRPC's own shutdown would make them see CANCELLED. */
+    public void disconnectAll() {
+        connections.forEach(context -> {
+            var unused = context.close();
+        });
+    }
+
+    /** Resets the streams that hold deleted segments and are not being read. To be called every few seconds. */
+    public void resetStalledStreams() {
+        writers.resetStalled();
+    }
+
+    void register(ChannelHandlerContext connection) {
+        connections.add(connection);
+        connection.channel().closeFuture().addListener(closed -> connections.remove(connection));
+    }
+
+    public MemoryBudget budget() {
+        return budget;
+    }
+
+    public int openStreams() {
+        return streams.get();
+    }
+
+    void addStreams(int delta) {
+        streams.addAndGet(delta);
+    }
+
+    int messageBytesMax() {
+        return messageBytesMax;
+    }
+
+    ResponseWriters writers() {
+        return writers;
+    }
+
+    Clock clock() {
+        return clock;
+    }
+
+    void logEviction(ClientConnection connection, String reason) {
+        evictions.warn("Closing the connection of client " + connection + " to stay within network.memory.max.bytes="
+                + budget.limitBytes() + ": " + reason);
+    }
+
+    private final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+        private final InternalProtocolNegotiator.ProtocolNegotiator delegate;
+        private final Consumer<Channel> kafka;
+
+        Negotiator(InternalProtocolNegotiator.ProtocolNegotiator delegate, Consumer<Channel> kafka) {
+            this.kafka = kafka;
+            this.delegate = delegate;
+        }
+
+        /** SETTINGS is the first frame of every connection, and by then gRPC's handler is in the pipeline. */
+        @Override
+        public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+            grpc.decoder()
+                    .frameListener(
+                            new Http2FrameListenerDecorator(grpc.decoder().frameListener()) {
+                                @Override
+                                public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
+                                        throws Http2Exception {
+                                    new ClientConnection(ClientTransport.this, grpc, context, listener).install();
+                                    super.onSettingsRead(context, settings);
+                                }
+                            });
+            return new ProtocolSniffer(
+                    first ->
+                            Optional.of(delegate.newHandler(grpc)).filter(handler -> ProtocolSniffer.beginsHttp(first)),
+                    kafka);
+        }
+
+        @Override
+        public AsciiString scheme() {
+            return delegate.scheme();
+        }
+
+        @Override
+        public void close() {
+            delegate.close();
+        }
+    }
+}

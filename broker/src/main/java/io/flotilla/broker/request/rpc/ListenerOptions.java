@@ -1,0 +1,59 @@
+package io.flotilla.broker.request.rpc;
+
+import io.grpc.Codec;
+import io.grpc.DecompressorRegistry;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Options for a broker's gRPC listeners. */
+public final class ListenerOptions {
+    /** The inbound message size limit: the largest batch plus its surrounding fields. */
+    public static final int MESSAGE_BYTES_MAX = (16 << 20) + (64 << 10);
+    /** The HTTP/2 flow control window, also for leaders' responses to followers. */
+    public static final int WINDOW_BYTES = 8 << 20;
+
+    /** On-ready threshold of streams that carry batches: keeps the connection busy between drains. */
+    public static final int BATCHES_READY_BYTES = 2 << 20;
+
+    private static final int HEADER_BYTES_MAX = 16 << 10;
+    private static final int CALLS_PER_CONNECTION_MAX = 1_024;
+    private static final int KEEPALIVE_SECONDS_MIN = 10;
+    private static final int RESETS_MAX = 512;
+    private static final int RESETS_WINDOW_SECONDS = 30;
+
+    /** Raised because Netty's HTTP/2 encoder writes only up to the high water mark at a time, by default 64 KiB. */
+    private static final WriteBufferWaterMark PEER_WATER_MARK = new WriteBufferWaterMark(256 << 10, 512 << 10);
+
+    private ListenerOptions() {}
+
+    /** Like {@link #configure}, without stream and reset limits: a peer's gateway multiplexes all its clients. */
+    public static NettyServerBuilder configureInternal(
+            NettyServerBuilder builder, List<ServerServiceDefinition> services) {
+        return configure(builder, services)
+                .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, PEER_WATER_MARK)
+                .maxConcurrentCallsPerConnection(Integer.MAX_VALUE)
+                .maxRstFramesPerWindow(Integer.MAX_VALUE, 1);
+    }
+
+    /**
+     * Adds the services and the data path's settings. Calls run on the event loops: a service that may block must not
+     * be on this listener without an executor of its own.
+     */
+    public static NettyServerBuilder configure(NettyServerBuilder builder, List<ServerServiceDefinition> services) {
+        services.forEach(builder::addService);
+        return builder.directExecutor()
+                .flowControlWindow(WINDOW_BYTES)
+                .maxInboundMessageSize(MESSAGE_BYTES_MAX)
+                .maxInboundMetadataSize(HEADER_BYTES_MAX)
+                .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION_MAX)
+                .maxRstFramesPerWindow(RESETS_MAX, RESETS_WINDOW_SECONDS)
+                .permitKeepAliveTime(KEEPALIVE_SECONDS_MIN, TimeUnit.SECONDS)
+                .permitKeepAliveWithoutCalls(true)
+                // Batches are already compressed, and a compressed message could expand without bound.
+                .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
+    }
+}

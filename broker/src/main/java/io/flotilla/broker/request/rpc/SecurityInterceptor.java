@@ -1,0 +1,166 @@
+package io.flotilla.broker.request.rpc;
+
+import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.request.network.CallControl;
+import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.broker.request.security.Identity;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.wire.StatusErrors;
+import io.grpc.Context;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
+import java.io.InputStream;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates each call on a client listener before its service sees it, and applies quotas. Runs on the event loop.
+ */
+public record SecurityInterceptor(ClientSecurity security) implements ServerInterceptor {
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Health and reflection, which reveal nothing of the cluster's contents. */
+    private static final Set<String> PUBLIC_SERVICES = Set.of(
+            "grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection");
+
+    @Override
+    @SuppressWarnings("unchecked") // ClientTransport makes Q and R InputStream
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        if (PUBLIC_SERVICES.contains(String.valueOf(call.getMethodDescriptor().getServiceName()))) {
+            return next.startCall(call, headers);
+        }
+        var pending = new PendingCall(
+                (ServerCall<InputStream, InputStream>) call,
+                headers,
+                (ServerCallHandler<InputStream, InputStream>) next,
+                security);
+        pending.authenticate();
+        return (ServerCall.Listener<Q>) pending;
+    }
+
+    /** Starts the service after authentication. Buffers no messages: none arrives until the service requests it. */
+    private static final class PendingCall extends ForwardingServerCallListener<InputStream> {
+        private final ServerCall<InputStream, InputStream> call;
+        private final Metadata headers;
+        private final ServerCallHandler<InputStream, InputStream> next;
+        private final ClientSecurity security;
+        private final CallControl control;
+        private ServerCall.Listener<InputStream> service = new ServerCall.Listener<>() {};
+        private @Nullable Future<?> expiryCheck;
+        private boolean halfClosed;
+        private boolean ended;
+
+        PendingCall(
+                ServerCall<InputStream, InputStream> call,
+                Metadata headers,
+                ServerCallHandler<InputStream, InputStream> next,
+                ClientSecurity security) {
+            this.call = call;
+            this.headers = headers;
+            this.next = next;
+            this.security = security;
+            this.control = Objects.requireNonNull(call.getAttributes().get(CallControl.ATTRIBUTE));
+        }
+
+        void authenticate() {
+            CompletableFuture<Identity> identity = security.authenticate(control.channel(), headers.get(AUTHORIZATION));
+            if (identity.isDone()) {
+                start(identity);
+                return;
+            }
+            Runnable resume = Context.current().wrap(() -> {
+                if (!ended) {
+                    start(identity);
+                    service.onReady();
+                    if (halfClosed) {
+                        service.onHalfClose();
+                    }
+                }
+            });
+            var unused = identity.whenComplete(
+                    (done, failure) -> control.channel().eventLoop().execute(resume));
+        }
+
+        private void start(CompletableFuture<Identity> authenticated) {
+            Identity identity;
+            CallContext caller;
+            try {
+                identity = authenticated.join();
+                if (security.authorizer().isEnabled() && CallContexts.isForwarded(headers)) {
+                    FlotillaException forged = Authenticator.failed("only nodes may forward a principal");
+                    security.authorizer()
+                            .audit()
+                            .authenticationFailed(
+                                    ClientSecurity.host(control.channel()),
+                                    forged.error().message());
+                    throw forged;
+                }
+                caller = CallContexts.of(identity.principal(), call, headers, security.listener());
+                security.admit(control.channel(), caller);
+            } catch (CompletionException | FlotillaException e) {
+                StatusRuntimeException error = StatusErrors.toStatus(CallbackFuture.cause(e));
+                call.close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
+                return;
+            }
+            service = new ThrottledCall(
+                            call, caller, security.quotas(), control.channel().eventLoop())
+                    .start(next, headers);
+            if (!identity.equals(Identity.ANONYMOUS)
+                    && !call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+                Runnable check = () -> {
+                    if (!identity.isValid()) {
+                        control.refuse(ErrorCode.NETWORK_EXCEPTION, Identity.EXPIRED);
+                    }
+                };
+                expiryCheck = control.channel()
+                        .eventLoop()
+                        .scheduleWithFixedDelay(
+                                check, Identity.CHECK_INTERVAL_MS, Identity.CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+            }
+        }
+
+        @Override
+        protected ServerCall.Listener<InputStream> delegate() {
+            return service;
+        }
+
+        @Override
+        public void onHalfClose() {
+            halfClosed = true;
+            super.onHalfClose();
+        }
+
+        @Override
+        public void onCancel() {
+            end();
+            super.onCancel();
+        }
+
+        @Override
+        public void onComplete() {
+            end();
+            super.onComplete();
+        }
+
+        private void end() {
+            ended = true;
+            if (expiryCheck != null) {
+                expiryCheck.cancel(false);
+            }
+        }
+    }
+}

@@ -1,0 +1,294 @@
+package io.flotilla.broker.request.security;
+
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
+import com.google.common.io.BaseEncoding;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.ScramCredential;
+import io.flotilla.model.security.ScramMechanism;
+import io.flotilla.model.security.ScramUser;
+import io.flotilla.model.time.Clock;
+import java.nio.charset.StandardCharsets;
+import java.security.cert.X509Certificate;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Establishes who a client is, from its certificate, password or token. Failures are FlotillaExceptions. Thread-safe;
+ * only the methods that say so block.
+ */
+public final class Authenticator {
+    public static final String PLAIN = "PLAIN";
+    public static final String OAUTHBEARER = "OAUTHBEARER";
+
+    /** An address may fail this many logins in a burst, and then one per second. */
+    static final int FAILURES_BURST = 20;
+
+    /** Successful logins cost as much as failed ones, so one address must not fill the workers' queue. */
+    static final int PENDING_PER_ADDRESS_MAX = 100;
+
+    private static final long FAILURE_NANOS = 1_000_000_000L;
+
+    private final Settings settings;
+    private final Supplier<Optional<MetadataImage>> metadata;
+    private final Authorizer authorizer;
+    private final Optional<TokenVerifier> tokens;
+    private final Executor workers;
+    private final Clock clock;
+    private final Multiset<String> pending = ConcurrentHashMultiset.create();
+    private final TokenBuckets<String> failures;
+    private volatile @Nullable ScramDecoys decoys;
+
+    /**
+     * What a listener demands of its clients.
+     *
+     * @param mechanisms the enabled SASL mechanisms; unless empty, a TLS client must authenticate
+     * @param certificateLogin whether a client certificate can take the place of those mechanisms
+     * @param plaintextLogin whether clients log in without TLS, as on a SASL_PLAINTEXT listener
+     */
+    public record Settings(
+            boolean requiresTls, List<String> mechanisms, boolean certificateLogin, boolean plaintextLogin) {
+        public Settings(boolean requiresTls, List<String> mechanisms) {
+            this(requiresTls, mechanisms, true, false);
+        }
+    }
+
+    /** @param workers check passwords and tokens */
+    public Authenticator(
+            Settings settings,
+            Supplier<Optional<MetadataImage>> metadata,
+            Authorizer authorizer,
+            Optional<TokenVerifier> tokens,
+            Executor workers,
+            Clock clock) {
+        this.settings = settings;
+        this.metadata = metadata;
+        this.authorizer = authorizer;
+        this.tokens = tokens;
+        this.workers = workers;
+        this.clock = clock;
+        this.failures = new TokenBuckets<>((FAILURES_BURST - 1) * FAILURE_NANOS, clock.nanos());
+    }
+
+    public List<String> mechanisms() {
+        return settings.mechanisms();
+    }
+
+    /** The mechanisms with which a connection may log in. */
+    public List<String> mechanisms(@Nullable SSLSession tls) {
+        return tls != null || settings.plaintextLogin() ? mechanisms() : List.of();
+    }
+
+    /** Whether a Basic header is refused because it shows the password to the network, which only PLAIN permits. */
+    public boolean refusesClearPasswords() {
+        return settings.plaintextLogin() && !mechanisms().contains(PLAIN);
+    }
+
+    /** Whether a connection may make requests without a password or token. */
+    public boolean needsNoLogin(@Nullable SSLSession tls) {
+        return tls == null
+                ? !settings.requiresTls() && !settings.plaintextLogin()
+                : mechanisms().isEmpty() || ofCertificate(tls).isPresent();
+    }
+
+    /** The identity of a client that sends no password or token. */
+    public Identity ofConnection(@Nullable SSLSession tls, String host) {
+        if (tls == null && settings.requiresTls()) {
+            throw audited(
+                    host,
+                    FlotillaError.notApplied(
+                            ErrorCode.SSL_AUTHENTICATION_FAILED,
+                            "this listener requires TLS; use https, or security.protocol=SSL or SASL_SSL"));
+        }
+        if (settings.plaintextLogin()) {
+            throw audited(
+                    host,
+                    failed(
+                                    refusesClearPasswords()
+                                            ? noClearPasswords()
+                                            : "this listener requires a login; use security.protocol=SASL_PLAINTEXT")
+                            .error());
+        }
+        Optional<Identity> certified = Optional.ofNullable(tls).flatMap(this::ofCertificate);
+        if (certified.isEmpty() && tls != null && !mechanisms().isEmpty()) {
+            String logins = settings.certificateLogin()
+                    ? "a password, a token or a client certificate"
+                    : "a password or a token";
+            throw audited(host, failed("this listener requires " + logins).error());
+        }
+        Identity identity = certified.orElse(Identity.ANONYMOUS);
+        if (!identity.isValid()) {
+            throw audited(host, FlotillaError.notApplied(ErrorCode.NETWORK_EXCEPTION, Identity.EXPIRED));
+        }
+        authorizer.requireReady(identity.principal());
+        return identity;
+    }
+
+    private Optional<Identity> ofCertificate(SSLSession tls) {
+        if (!settings.certificateLogin() && !mechanisms().isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            var certificate = (X509Certificate) tls.getPeerCertificates()[0];
+            @SuppressWarnings("JavaUtilDate") // the type of the JDK's API
+            long expiresAtMs = certificate.getNotAfter().getTime();
+            return Optional.of(new Identity(
+                    Acl.USER + certificate.getSubjectX500Principal().getName(), () -> clock.wallMs() <= expiresAtMs));
+        } catch (SSLPeerUnverifiedException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Checks an HTTP {@code Authorization} header, Basic or Bearer. */
+    public CompletableFuture<Identity> ofHeader(String header, String host) {
+        return attempt(host, () -> {
+            String[] parts = header.strip().split(" +", 2);
+            if (parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")) {
+                return ofToken(parts[1]);
+            }
+            boolean basic = parts.length == 2
+                    && parts[0].equalsIgnoreCase("Basic")
+                    && BaseEncoding.base64().canDecode(parts[1]);
+            String[] pair = (basic ? new String(BaseEncoding.base64().decode(parts[1]), StandardCharsets.UTF_8) : "")
+                    .split(":", 2);
+            if (pair.length < 2) {
+                throw failed("the authorization header must be 'Basic base64(user:password)' or 'Bearer token'");
+            }
+            if (mechanisms().equals(List.of(OAUTHBEARER))) {
+                throw failed("passwords are not in sasl.enabled.mechanisms; send a bearer token");
+            }
+            if (refusesClearPasswords()) {
+                throw failed(noClearPasswords());
+            }
+            return ofPassword(pair[0], pair[1]);
+        });
+    }
+
+    private String noClearPasswords() {
+        return "this SASL_PLAINTEXT listener requires " + String.join(" or ", mechanisms())
+                + ", and gRPC and HTTP have no SCRAM; use another listener, or add PLAIN to its"
+                + " sasl.enabled.mechanisms to accept passwords in clear text";
+    }
+
+    /** Runs a check on a worker, unless the address has failed too often. A failure counts against it. */
+    public <T> CompletableFuture<T> attempt(String host, Supplier<T> check) {
+        if (pending.add(host, 1) >= PENDING_PER_ADDRESS_MAX) {
+            pending.remove(host);
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.OVERLOADED,
+                            PENDING_PER_ADDRESS_MAX + " logins from " + host + " are already waiting; retry")
+                    .exception());
+        }
+        var result = new CompletableFuture<T>();
+        workers.execute(() -> {
+            pending.remove(host);
+            result.completeAsync(() -> evaluate(host, check), Runnable::run);
+        });
+        return result;
+    }
+
+    private <T> T evaluate(String host, Supplier<T> check) {
+        if (failures.delayNanos(host, clock.nanos()) > 0) {
+            throw audited(
+                    host,
+                    FlotillaError.notApplied(
+                                    ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+                                    "too many failed logins from " + host + "; retry in a second")
+                            .withRetryAfterMs(1_000));
+        }
+        if (metadata.get().isEmpty()) {
+            throw Authorizer.NOT_READY.exception();
+        }
+        try {
+            return check.get();
+        } catch (FlotillaException e) {
+            failures.spend(host, FAILURE_NANOS, clock.nanos());
+            throw audited(host, e.error());
+        }
+    }
+
+    /** Blocks, so call it within {@link #attempt}. An unknown user takes as long to reject as a wrong password. */
+    public Identity ofPassword(String user, String password) {
+        ScramMechanism mechanism = Collections.min(
+                decoys().mechanisms(user),
+                Comparator.comparing(each -> !mechanisms().contains(each.saslName())));
+        ScramCredential expected = credentialOrDecoy(user, mechanism);
+        byte[] salt = expected.salt();
+        int iterations = expected.iterations();
+        ScramCredential given =
+                mechanism.credential(salt, mechanism.saltedPassword(password, salt, iterations), iterations);
+        if (!expected.equals(given)) {
+            throw wrongPassword();
+        }
+        return ofCredential(user, mechanism, given);
+    }
+
+    /**
+     * The user's credential, or else a decoy that no password matches and that is the same on every broker. Call it
+     * within {@link #attempt}.
+     */
+    public ScramCredential credentialOrDecoy(String user, ScramMechanism mechanism) {
+        ScramCredential decoy = decoys().credential(user, mechanism); // always computed, to keep the timing equal
+        return credential(user, mechanism).orElse(decoy);
+    }
+
+    private ScramDecoys decoys() {
+        MetadataImage image = metadata.get().orElseThrow(Authorizer.NOT_READY::exception);
+        ScramDecoys current = decoys;
+        if (current == null || !current.isCurrent(image)) {
+            current = new ScramDecoys(image);
+            decoys = current;
+        }
+        return current;
+    }
+
+    private Optional<ScramCredential> credential(String user, ScramMechanism mechanism) {
+        try {
+            var key = new ScramUser(user, mechanism);
+            return metadata.get().map(image -> image.security().credentials().get(key));
+        } catch (IllegalArgumentException invalidName) {
+            return Optional.empty();
+        }
+    }
+
+    /** The identity of a user who has proved to know this credential's password. */
+    public Identity ofCredential(String user, ScramMechanism mechanism, ScramCredential proved) {
+        return new Identity(Acl.USER + user, () -> credential(user, mechanism).equals(Optional.of(proved)));
+    }
+
+    /** Blocks, so call it within {@link #attempt}. */
+    public Identity ofToken(String token) {
+        TokenVerifier.Claims claims = tokens.filter(any -> mechanisms().contains(OAUTHBEARER))
+                .orElseThrow(() -> failed("this listener accepts no tokens; see sasl.oauthbearer.jwks.endpoint.url"))
+                .verify(token);
+        return new Identity(
+                Acl.USER + claims.subject(), () -> clock.wallMs() < claims.expiresAtMs(), claims.expiresAtMs());
+    }
+
+    /** Omits the user name, because people sometimes type their password into that field. */
+    public static FlotillaException wrongPassword() {
+        return failed("the user is unknown or the password is wrong");
+    }
+
+    public static FlotillaException failed(String reason) {
+        return FlotillaError.notApplied(ErrorCode.SASL_AUTHENTICATION_FAILED, "authentication failed: " + reason)
+                .exception();
+    }
+
+    private FlotillaException audited(String host, FlotillaError error) {
+        authorizer.audit().authenticationFailed(host, error.message());
+        return error.exception();
+    }
+}

@@ -1,0 +1,231 @@
+package io.flotilla.broker.request.security;
+
+import com.google.common.base.Ascii;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.AclsImage;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.time.SystemClock;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Evaluates ACLs as Kafka's StandardAuthorizer does. The classes of {@code broker.api} call it for every request.
+ * Thread-safe.
+ */
+public final class Authorizer {
+    /** Allows everything, and audits nothing. */
+    public static final Authorizer DISABLED = new Authorizer(
+            new Settings(false, Set.of(), false), Optional::empty, new AuditLog(line -> {}, new SystemClock()));
+
+    /** The error until this node's metadata has caught up: stale metadata could lack a user or hold a revoked ACL. */
+    static final FlotillaError NOT_READY = FlotillaError.notApplied(
+                    ErrorCode.LEADER_NOT_AVAILABLE, "this node has not loaded the cluster's users and ACLs yet; retry")
+            .withRetryAfterMs(200);
+
+    private static final int NAME_CHARS_MAX = 255;
+
+    /** Appended to an ACL's prefix to form a name that no more specific ACL matches. */
+    private static final String ANY_SUFFIX = "\0";
+
+    private final Settings settings;
+    private final Supplier<Optional<MetadataImage>> metadata;
+    private final AuditLog audit;
+
+    /** @param allowsWithoutAcls whether everyone may use a resource that no ACL covers */
+    public record Settings(boolean enabled, Set<String> superUsers, boolean allowsWithoutAcls) {}
+
+    /** @param metadata empty until this node has caught up with the metadata as of its start */
+    public Authorizer(Settings settings, Supplier<Optional<MetadataImage>> metadata, AuditLog audit) {
+        this.settings = settings;
+        this.metadata = metadata;
+        this.audit = audit;
+    }
+
+    /** The principal of a {@link CallContext} as ACLs name it. */
+    public static String principal(String principal) {
+        return principal.equals(CallContext.ANONYMOUS) ? Acl.USER + "ANONYMOUS" : principal;
+    }
+
+    public boolean isEnabled() {
+        return settings.enabled();
+    }
+
+    public AuditLog audit() {
+        return audit;
+    }
+
+    public boolean isUnrestricted(String principal) {
+        return !settings.enabled()
+                || principal.equals(CallContext.INTERNAL)
+                || settings.superUsers().contains(principal(principal));
+    }
+
+    /** Throws a retriable error while this principal's requests cannot be decided. */
+    public void requireReady(String principal) {
+        if (!isUnrestricted(principal) && metadata.get().isEmpty()) {
+            throw NOT_READY.exception();
+        }
+    }
+
+    /** The ACLs that decide this principal's requests. Cached results stay valid while it is the same instance. */
+    public AclsImage aclsFor(String principal) {
+        return isUnrestricted(principal)
+                ? AclsImage.EMPTY
+                : metadata.get().map(image -> image.security().acls()).orElse(AclsImage.EMPTY);
+    }
+
+    /** For filtering a listing; audits nothing. */
+    public boolean allows(CallContext caller, AclOperation operation, Resource resource) {
+        return isUnrestricted(caller.principal())
+                || metadata.get()
+                        .filter(image -> !bypassesKeyAcls(image, operation, resource))
+                        .filter(image -> decide(image.security().acls(), caller, operation, resource))
+                        .isPresent();
+    }
+
+    /** The log of the key-value store holds every key, so only super users may read it. */
+    private static boolean bypassesKeyAcls(MetadataImage image, AclOperation operation, Resource resource) {
+        return operation == AclOperation.READ
+                && resource.type() == Resource.Type.TOPIC
+                && resource.name().equals(InternalTopics.KV)
+                && image.isInternalTopic(InternalTopics.KV);
+    }
+
+    public boolean mayDescribeTopic(CallContext caller, String topic) {
+        return allows(caller, AclOperation.DESCRIBE, Resource.topic(topic));
+    }
+
+    private boolean decide(AclsImage acls, CallContext caller, AclOperation operation, Resource resource) {
+        var patterns = acls.covering(resource);
+        boolean allowed = patterns.isEmpty() && settings.allowsWithoutAcls();
+        for (var byPrincipal : patterns) {
+            for (String principal : List.of(principal(caller.principal()), Acl.ANY_USER)) {
+                for (Acl acl : AclsImage.of(byPrincipal, principal)) {
+                    if (!acl.allow() && acl.operation().denies(operation) && coversHost(acl, caller)) {
+                        return false;
+                    }
+                    allowed |= acl.allow() && acl.operation().allows(operation) && coversHost(acl, caller);
+                }
+            }
+        }
+        return allowed;
+    }
+
+    /** A forwarded publish merges clients, so it has no host; the forwarding broker has already checked each one. */
+    private static boolean coversHost(Acl acl, CallContext caller) {
+        return acl.host().equals(Acl.ANY_HOST)
+                || acl.host().equals(caller.host())
+                || (acl.allow() && caller.host().isEmpty());
+    }
+
+    /** Returns the error if the operation is not allowed, and audits the denial. */
+    public Optional<FlotillaError> check(CallContext caller, AclOperation operation, Resource resource) {
+        return allows(caller, operation, resource)
+                ? Optional.empty()
+                : Optional.of(deny(caller, operation, resource, resource.name()));
+    }
+
+    /** As {@link #check}, for a topic that a request names by its name, its id, or both. */
+    public Optional<FlotillaError> checkTopic(
+            CallContext caller, AclOperation operation, String name, Optional<TopicId> id) {
+        if (id.isEmpty() || isUnrestricted(caller.principal())) {
+            return check(caller, operation, Resource.topic(name));
+        }
+        Optional<Resource> topic = topicName(id.get()).map(Resource::topic);
+        if (topic.isEmpty()) {
+            return Optional.of(
+                    metadata.get().isEmpty()
+                            ? NOT_READY
+                            : FlotillaError.notApplied(
+                                    ErrorCode.UNKNOWN_TOPIC_ID, "there is no topic with id " + id.get()));
+        }
+        if (!allows(caller, operation, topic.get())) {
+            return Optional.of(deny(
+                    caller, operation, topic.get(), name.isEmpty() ? id.get().toString() : name));
+        }
+        return name.isEmpty() || name.equals(topic.get().name())
+                ? Optional.empty()
+                : check(caller, operation, Resource.topic(name));
+    }
+
+    private Optional<String> topicName(TopicId id) {
+        return metadata.get().flatMap(image -> image.topics().withId(id)).map(TopicImage::name);
+    }
+
+    /** KIP-679: a producer id needs WRITE on some topic, or IDEMPOTENT_WRITE on the cluster. */
+    public Optional<FlotillaError> checkProducer(CallContext caller) {
+        return allowsAny(caller, AclOperation.WRITE, Resource.Type.TOPIC)
+                ? Optional.empty()
+                : check(caller, AclOperation.IDEMPOTENT_WRITE, Resource.CLUSTER);
+    }
+
+    /** Whether the operation is allowed on some resource of the type; audits nothing. */
+    public boolean allowsAny(CallContext caller, AclOperation operation, Resource.Type type) {
+        List<String> principals = List.of(principal(caller.principal()), Acl.ANY_USER);
+        return isUnrestricted(caller.principal())
+                || settings.allowsWithoutAcls()
+                || metadata.get().stream()
+                        .flatMap(image -> image.security().acls().stream())
+                        .filter(acl -> acl.pattern().type() == type && principals.contains(acl.principal()))
+                        .anyMatch(acl -> allows(
+                                caller,
+                                operation,
+                                new Resource(
+                                        type,
+                                        acl.pattern().name() + (acl.pattern().prefixed() ? ANY_SUFFIX : ""))));
+    }
+
+    /** As {@link #check}, but throws a FlotillaException. */
+    public void require(CallContext caller, AclOperation operation, Resource resource) {
+        Optional<FlotillaError> error = check(caller, operation, resource);
+        if (error.isPresent()) {
+            throw error.get().exception();
+        }
+    }
+
+    /** The action's own future, or a failed one if the operation is not allowed. */
+    public <T> CompletableFuture<T> ifAllowed(
+            CallContext caller,
+            AclOperation operation,
+            Resource resource,
+            Supplier<? extends CompletionStage<T>> action) {
+        Optional<FlotillaError> error = check(caller, operation, resource);
+        return error.isPresent()
+                ? CompletableFuture.failedFuture(error.get().exception())
+                : action.get().toCompletableFuture();
+    }
+
+    /** @param shownName must not reveal the name of a topic that the caller knows only by its id */
+    private FlotillaError deny(CallContext caller, AclOperation operation, Resource resource, String shownName) {
+        if (metadata.get().isEmpty()) {
+            return NOT_READY;
+        }
+        audit.denied(caller, operation, resource);
+        ErrorCode code = switch (resource.type()) {
+            case TOPIC -> ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+            case GROUP -> ErrorCode.GROUP_AUTHORIZATION_FAILED;
+            case TRANSACTIONAL_ID -> ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            case KEY -> ErrorCode.KEY_AUTHORIZATION_FAILED;
+            case CLUSTER, DELEGATION_TOKEN, USER -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+        };
+        return FlotillaError.notApplied(
+                code,
+                principal(caller.principal()) + " is not allowed " + operation + " on "
+                        + resource.type().name().toLowerCase(Locale.ROOT) + " '"
+                        + Ascii.truncate(shownName, NAME_CHARS_MAX, "...")
+                        + "'; an administrator can allow it with flotilla acls --add");
+    }
+}

@@ -1,5 +1,0 @@
-/** The gRPC adapters for administration and metadata. Must not validate or route requests. */
-@NullMarked
-package io.flotilla.broker.rpc.admin;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The gRPC adapters of share groups. No protocol decisions. */
-@NullMarked
-package io.flotilla.broker.rpc.share;
-
-import org.jspecify.annotations.NullMarked;

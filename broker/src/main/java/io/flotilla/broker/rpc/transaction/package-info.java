@@ -1,5 +1,0 @@
-/** The gRPC adapters of {@code broker.api.transaction}. Must not decide anything. */
-@NullMarked
-package io.flotilla.broker.rpc.transaction;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Authentication, ACL decisions, quotas and the audit log. Knows no wire protocol. */
-@NullMarked
-package io.flotilla.broker.security;
-
-import org.jspecify.annotations.NullMarked;

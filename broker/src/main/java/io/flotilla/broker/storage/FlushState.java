@@ -1,0 +1,100 @@
+package io.flotilla.broker.storage;
+
+import io.flotilla.model.error.Invariant;
+import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
+
+/** A log's durable end offset and in-flight flushes. Owned by the loop; any thread may read the offset. */
+final class FlushState {
+    private final PartitionLog log;
+    private final LogStorage storage;
+    private final LogSegments segments;
+    private final ArrayList<FlushTask> inFlight = new ArrayList<>();
+
+    /** Offsets below survive a power loss. At most the log end offset. */
+    private volatile long end;
+
+    /** The value of {@link LogSegments#folderChanges} that the last fsync of the folder covered. */
+    private long folderChangesSynced;
+
+    /** The durable part of the active segment; null from a truncation until the next flush. */
+    private @Nullable SegmentRange tail;
+
+    /** The last flush went to the commit journal. */
+    private boolean journaled;
+
+    /** Bytes appended since the last flush began. */
+    private long bytesUnsynced;
+
+    /** @param end the durably recorded recovery point */
+    FlushState(PartitionLog log, LogStorage storage, LogSegments segments, long end) {
+        this.log = log;
+        this.storage = storage;
+        this.segments = segments;
+        this.end = end;
+        var active = segments.active();
+        this.tail = end == active.nextOffset() ? new SegmentRange(active, 0, active.sizeBytes()) : null;
+    }
+
+    long end() {
+        return end;
+    }
+
+    boolean isJournaled() {
+        return journaled;
+    }
+
+    long bytesUnsynced() {
+        return bytesUnsynced;
+    }
+
+    void countAppend(int bytes) {
+        bytesUnsynced += bytes;
+    }
+
+    boolean isBehind(long logEnd) {
+        return end < logEnd || folderChangesSynced < segments.folderChanges();
+    }
+
+    FlushTask begin(long logEnd, IndexFiles.PendingWrite indexFiles, boolean mayJournal) {
+        var dirty = segments.from(end - 1); // includes a segment truncated and rolled at this offset
+        dirty.forEach(segment -> Invariant.check(segment.retain(), "%s is closed", segment));
+        long changes = segments.folderChanges();
+        var flushTask = new FlushTask(log, storage, logEnd, dirty, indexFiles, changes, changes > folderChangesSynced);
+        if (mayJournal && tail != null) {
+            flushTask.preferJournal(tail);
+        }
+        inFlight.add(flushTask);
+        bytesUnsynced = 0;
+        return flushTask;
+    }
+
+    /** Advances the durable end, bounded by truncations since the flush began; false if it was not checkpointed. */
+    boolean complete(FlushTask flushTask) {
+        Invariant.check(
+                flushTask.isDone() && inFlight.remove(flushTask),
+                "flush task for %s belongs to another log",
+                storage.folder());
+        if (!flushTask.isCheckpointed()) {
+            return false;
+        }
+        folderChangesSynced = Math.max(folderChangesSynced, flushTask.folderChanges());
+        end = Math.max(end, flushTask.end());
+        tail = flushTask.tail();
+        journaled = flushTask.isJournaled();
+        return true;
+    }
+
+    /** Lowers the durable end, including that of in-flight flushes. */
+    void lowerTo(long offset) {
+        tail = null;
+        end = Math.min(end, offset);
+        inFlight.forEach(flushTask -> flushTask.lowerEnd(offset));
+    }
+
+    /** Resets the state after a durable full truncation. */
+    void restartAt(long offset) {
+        end = offset;
+        folderChangesSynced = segments.folderChanges();
+    }
+}

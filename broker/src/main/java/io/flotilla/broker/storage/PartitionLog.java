@@ -1,0 +1,613 @@
+package io.flotilla.broker.storage;
+
+import io.flotilla.broker.storage.file.DirectoryHealth;
+import io.flotilla.broker.storage.file.LogFolder;
+import io.flotilla.broker.storage.producer.ProducerState;
+import io.flotilla.broker.storage.segment.CorruptLogException;
+import io.flotilla.broker.storage.segment.LogCorruption;
+import io.flotilla.broker.storage.segment.LogSegment;
+import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.broker.storage.segment.TruncationTracker;
+import io.flotilla.broker.storage.truncation.EpochEnd;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.Invariant;
+import io.flotilla.model.image.LogSettings;
+import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchRegion;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log of one partition. The partition loop appends, truncates, and begins and completes flushes; readers on any
+ * thread use the published {@link #view}. A {@link DiskException} takes the directory offline unless its kind is FULL
+ * and the operation had no effect or, like a failed append, could be rolled back.
+ */
+public final class PartitionLog {
+    private final LogStorage storage;
+    private final LogSegments segments;
+    private final CorruptionMarker corruption;
+    private final TruncationTracker truncations = new TruncationTracker();
+    private final IndexFiles indexFiles = new IndexFiles();
+    private final UncommittedMarkers uncommittedMarkers = new UncommittedMarkers();
+    private final FlushState durable;
+    private final SegmentsPendingDeletion pendingDeletion;
+    private final CompactionState compaction;
+    private final ShareRetention shareRetention = new ShareRetention(this);
+
+    private LeaderEpochCache epochs;
+    private ProducerState producers;
+    private long logStart;
+    private long logEnd;
+
+    /** The last value reported by the partition, for the next checkpoint. */
+    private volatile long highWatermark;
+
+    /** The last stable offset at that high watermark, for the cleaner. */
+    private volatile long stableOffset;
+
+    private volatile LogView view;
+
+    /** The directory's defaults with the topic's overrides. */
+    private volatile LogConfig config;
+
+    PartitionLog(LogStorage storage, LogRecovery.Result recovered, LogOffsets checkpointed) {
+        this.storage = storage;
+        this.segments = new LogSegments(storage, recovered.segments());
+        this.epochs = recovered.epochs();
+        this.producers = recovered.producers();
+        this.corruption = new CorruptionMarker(storage, recovered.corruption());
+        this.logStart = recovered.logStart();
+        this.logEnd = segments.active().nextOffset();
+        indexFiles.setBytesUncovered(recovered.bytesRead());
+        this.durable = new FlushState(this, storage, segments, recovered.durableEnd());
+        this.highWatermark = checkpointed.highWatermark();
+        this.config = storage.config();
+        this.view = newView();
+        uncommittedMarkers.load(segments.all(), highWatermark, producers.lastMarkerOffset());
+        this.stableOffset = lastStableOffset(Math.min(highWatermark, logEnd));
+        this.pendingDeletion = new SegmentsPendingDeletion(storage, logStart, this::offsets, () -> config.retention());
+        this.compaction = new CompactionState(this, storage, indexFiles, () -> config);
+        producers.attach();
+    }
+
+    private void setProducers(ProducerState next) {
+        producers.detach();
+        producers = next;
+        next.attach();
+    }
+
+    /** Applies the topic's overrides, effective from the next append or retention check. */
+    public void configure(LogSettings topic) {
+        if (!LogFolder.isInternal(folder())) { // a coordinator must be able to write and compact
+            shareRetention.configure(topic);
+        }
+        config = storage.config().with(topic);
+    }
+
+    /** Any thread. */
+    public ShareRetention shareRetention() {
+        return shareRetention;
+    }
+
+    /** A full log takes no append that would roll it, and the cleaner leaves the active segment alone. */
+    public void rollIfFull() {
+        if (shareRetention.isFull() && segments.active().sizeBytes() > config.segmentBytes()) {
+            checkWritable();
+            storage.health().runOrFail(() -> {
+                DirectoryHealth.runIfSpace(this::roll);
+                view = newView();
+                return logEnd;
+            });
+        }
+    }
+
+    /** Whether the cleaner needs space from a rolled segment that awaits its flush. */
+    public boolean blocksCleaning() {
+        return !indexFiles.isEmpty() && shareRetention.excessBytes() > 0;
+    }
+
+    public TimestampBounds timestampBounds() {
+        return config.timestamps();
+    }
+
+    public RetentionPolicy retention() {
+        return config.retention();
+    }
+
+    /** The log start offset that retention calls for; unchanged for a compact-only topic. Any thread. */
+    public long retentionStartOffset(long highWatermark, long nowMs) {
+        return retentionStartIfFinished(
+                Math.min(highWatermark, shareRetention.finished().firstUnfinished()), nowMs);
+    }
+
+    /** As {@link #retentionStartOffset}, if all records below {@code end} were committed and finished. */
+    public long retentionStartIfFinished(long end, long nowMs) {
+        var limits = config;
+        var now = view;
+        return limits.compaction().policy().deletes()
+                ? Math.max(
+                        shareRetention.startForSpace(now, end),
+                        limits.retention().startOf(now.extents(), end, nowMs))
+                : now.logStart();
+    }
+
+    /** Assigns offsets and the epoch to validated batches in place, and appends them in one write. */
+    public AppendedRange appendAsLeader(ByteBuffer region, int leaderEpoch, long appendTimeMs) {
+        Invariant.check(
+                leaderEpoch >= lastEpoch(),
+                "cannot append in leader epoch %d after epoch %d",
+                leaderEpoch,
+                lastEpoch());
+        var batches = BatchRegion.of(region);
+        BatchPatch.assign(batches, logEnd, leaderEpoch, appendTimeMs);
+        return append(batches);
+    }
+
+    /**
+     * Appends validated, replicated batches. Rejects them unless they are contiguous from the log end offset and their
+     * epochs neither decrease nor exceed {@code ownEpoch} (R10). An empty region has no effect.
+     */
+    public FollowerAppendResult appendAsFollower(ByteBuffer region, int ownEpoch) {
+        var batches = BatchRegion.of(region);
+        trimLeadingFiller(batches);
+        long offset = logEnd;
+        int epoch = Math.max(0, lastEpoch());
+        for (var batch : batches) {
+            if (batch.baseOffset() != offset) {
+                return new FollowerAppendResult.Rejected(
+                        "the next offset is " + offset + ", the leader sent " + batch.baseOffset());
+            }
+            if (batch.leaderEpoch() < epoch || batch.leaderEpoch() > ownEpoch) {
+                return new FollowerAppendResult.Rejected("the batch at offset " + offset + " has epoch "
+                        + batch.leaderEpoch() + ", it must be between " + epoch + " and " + ownEpoch);
+            }
+            offset = batch.nextOffset();
+            epoch = batch.leaderEpoch();
+        }
+        return new FollowerAppendResult.Appended(
+                batches.isEmpty() ? new AppendedRange(logEnd, logEnd - 1, 0) : append(batches));
+    }
+
+    /** A compacted leader may send a filler batch that straddles this log's end offset. */
+    private void trimLeadingFiller(BatchRegion batches) {
+        if (!batches.isEmpty()) {
+            var first = batches.iterator().next();
+            if (first.isFiller() && first.baseOffset() < logEnd && first.nextOffset() > logEnd) {
+                BatchPatch.beginAt(first, logEnd);
+            }
+        }
+    }
+
+    private AppendedRange append(BatchRegion batches) {
+        Invariant.check(!batches.isEmpty(), "nothing to append to %s", storage.folder());
+        checkWritable();
+        long baseOffset = logEnd;
+        write(batches);
+        for (var batch : batches) {
+            segments.active().indexBatch(batch);
+            epochs.assign(batch.leaderEpoch(), batch.baseOffset());
+            producers.update(batch);
+            uncommittedMarkers.maybeAdd(batch);
+        }
+        logEnd = segments.active().nextOffset();
+        indexFiles.countAppend(batches.sizeBytes());
+        durable.countAppend(batches.sizeBytes());
+        view = newView();
+        return new AppendedRange(baseOffset, logEnd - 1, batches.sizeBytes());
+    }
+
+    private void write(BatchRegion batches) {
+        try {
+            var limits = config;
+            if (!segments.active().fits(batches, limits.segmentBytes(), limits.segmentMs())) {
+                roll();
+            }
+            segments.writable().append(batches.bytes());
+        } catch (DiskException e) {
+            segments.undoAppend(e);
+            throw e;
+        }
+    }
+
+    private void roll() {
+        indexFiles.onRoll(segments.active(), epochs, producers);
+        segments.roll(logEnd);
+    }
+
+    /** Throws {@link DiskException} if the log directory is offline. */
+    public void checkOnline() {
+        storage.health().checkOnline();
+    }
+
+    public long logStart() {
+        return logStart;
+    }
+
+    public long logEnd() {
+        return logEnd;
+    }
+
+    /** All offsets below survive a power loss. Any thread. */
+    public long durableEnd() {
+        return durable.end();
+    }
+
+    /** Evicts the indexes of idle segments. Any thread, about once a second. */
+    public void dropIdleIndexes(long nowNanos) {
+        view().dropIdleIndexes(nowNanos, indexFiles.pendingFrom());
+    }
+
+    /** No flush will write an index file for a rolled segment below this offset. Any thread. */
+    long indexFilesEnd() {
+        return Math.min(durable.end(), indexFiles.pendingFrom());
+    }
+
+    /** The leader epoch of the last batch, even if retention has deleted it; {@link EpochEnd#NO_EPOCH} if unknown. */
+    public int lastEpoch() {
+        return epochs.latest();
+    }
+
+    /** The largest epoch at or below the requested one, and its end offset (R1). */
+    public EpochEnd endOffsetForEpoch(int requestedEpoch) {
+        return epochs.endOffsetFor(requestedEpoch, logStart, logEnd);
+    }
+
+    /** Loop only. */
+    public LeaderEpochCache epochs() {
+        return epochs;
+    }
+
+    /** Loop only, and valid only until the next truncation. */
+    public ProducerState producers() {
+        return producers;
+    }
+
+    /** Takes over the epochs and producer state of a move's source log, since they also cover deleted batches. */
+    public void inherit(PartitionLog original) {
+        epochs = original.epochs;
+        var replayed = producers;
+        producers = original.producers;
+        original.producers = replayed; // closing the source releases its state
+        original.segments.all().forEach(LogSegment::markReplaced);
+    }
+
+    /** Null unless the log is corrupt and therefore read-only. Any thread. */
+    public @Nullable LogCorruption corruption() {
+        return corruption.found();
+    }
+
+    /** Makes the log read-only and hides the corrupt suffix. Call {@link #writeCorruptionMarker} next. */
+    public void markCorrupt(LogCorruption found) {
+        truncations.forgetVerifiedRanges();
+        if (corruption.mark(found)) {
+            view = newView();
+        }
+    }
+
+    /** Persists the corruption, after which the log is listed as lost. Blocks: not on a loop. */
+    public void writeCorruptionMarker() {
+        corruption.write(this::offsets);
+    }
+
+    /** Whether recovery found the log corrupt, or {@link #writeCorruptionMarker} has run. Any thread. */
+    public boolean isLost() {
+        return corruption.isPersisted();
+    }
+
+    /** @param listener called on the thread of a reader that finds corruption; must not block */
+    public void onCorruption(Consumer<CorruptLogException> listener) {
+        truncations.onCorruption(listener);
+    }
+
+    /** The log as it is now, for readers on any thread. */
+    public LogView view() {
+        return view;
+    }
+
+    /** The offsets to checkpoint. Any thread. */
+    public LogOffsets offsets() {
+        var now = view;
+        return new LogOffsets(now.logStart(), durable.end(), Math.min(highWatermark, now.logEnd()));
+    }
+
+    /** The folder name within the log directory. */
+    public String folder() {
+        return storage.folder();
+    }
+
+    /** Bytes appended since the last sync began. */
+    public long bytesUnsynced() {
+        return durable.bytesUnsynced();
+    }
+
+    /** True when {@link #beginSync} would make something durable. */
+    public boolean needsSync() {
+        return durable.isBehind(logEnd);
+    }
+
+    /** Begins a flush of everything not yet durable. The task must be run or abandoned, then completed here. */
+    public FlushTask beginSync() {
+        return durable.begin(logEnd, indexFiles.pending(truncations.currentGeneration()), false);
+    }
+
+    /** Like {@link #beginSync}, but may use the commit journal. For flushes that acknowledgements wait for. */
+    public FlushTask beginCommit() {
+        return durable.begin(logEnd, indexFiles.pending(truncations.currentGeneration()), true);
+    }
+
+    /** Completes a flush. If it was checkpointed, {@link #durableEnd} advances as far as truncations allow. */
+    public void completeSync(FlushTask flushTask) {
+        if (durable.complete(flushTask)) {
+            indexFiles.written(flushTask.indexFiles());
+        }
+        removeSegmentsBelowStart();
+    }
+
+    /**
+     * Truncates to the offset, or to the start of the batch containing it, and returns the new end. The epoch cache is
+     * truncated even if no data is (R11). {@link #durableEnd} drops immediately.
+     */
+    public long truncateTo(long offset) {
+        return truncate(planTruncation(offset));
+    }
+
+    /**
+     * Whether the cleaner has used, or may now be using, records from this offset on to remove earlier ones. Such
+     * records were committed, so only an election that loses data truncates them.
+     */
+    public boolean mayBeCleanedPast(long offset) {
+        long cleanableEnd = Math.min(highWatermark, segments.active().baseOffset());
+        return offset < compaction.cleanedTo() || (compaction.isEnabled() && offset < cleanableEnd);
+    }
+
+    /** Does no I/O. */
+    public TruncationPlan planTruncation(long offset) {
+        return new TruncationPlan(storage, segments, view, producers, offset);
+    }
+
+    /** False if the plan is of another log, or this one has changed under it. */
+    public boolean isCurrent(TruncationPlan plan) {
+        return plan.appliesTo(segments, logEnd);
+    }
+
+    /** As {@link #truncateTo}, but reads no segment if the plan is current and its read has succeeded. */
+    public long truncate(TruncationPlan plan) {
+        long offset = plan.offset();
+        checkWritable();
+        Invariant.check(
+                offset <= logEnd, "cannot truncate %s to %d above its end %d", storage.folder(), offset, logEnd);
+        return compaction.abortCleaningAndRun(
+                segments, () -> truncateSegments(offset, isCurrent(plan) ? plan.result() : null));
+    }
+
+    /**
+     * Truncates in order to refetch the transaction that starts at this offset. That can remove the marker of an
+     * overlapping one, which a producer snapshot then shows as open although its batches are already cleaned. Such a
+     * one is truncated too.
+     */
+    public void truncateTransaction(long firstOffset) {
+        checkWritable();
+        compaction.abortCleaningAndRun(segments, () -> {
+            view = newView(); // cleaned segments may have been installed, and the search can throw
+            return truncateSegments(refetchOffset(firstOffset), null);
+        });
+    }
+
+    private long refetchOffset(long firstOffset) {
+        long offset = firstOffset;
+        while (true) {
+            long end = Truncation.at(segments.containing(offset), offset).end();
+            var remaining = ProducerStateLoader.upTo(storage, segments.all(), end);
+            offset = ProducerStateLoader.firstCleanedOpenOffset(remaining, segments.all(), logStart);
+            if (offset >= end) {
+                return end;
+            }
+        }
+    }
+
+    private ProducerState producersAfter(Truncation cut, TruncationPlan.@Nullable Result planned) {
+        var rebuilt = planned == null ? null : planned.producers();
+        return rebuilt != null ? rebuilt : ProducerStateLoader.upTo(storage, segments.all(), cut.end());
+    }
+
+    private long truncateSegments(long offset, TruncationPlan.@Nullable Result planned) {
+        view = newView();
+        var cut = planned != null ? planned.cut() : Truncation.at(segments.containing(offset), offset);
+        if (cut.end() < logStart) {
+            return resetTo(cut.end());
+        }
+        boolean shortens = offset < logEnd;
+        if (shortens) {
+            prepareTruncation(cut.end(), () -> Truncation.writeMarker(storage));
+        }
+        return storage.health().runOrFail(() -> {
+            if (shortens) {
+                cut.apply(storage, segments);
+                indexFiles.setBytesUncovered(storage.config().indexFilesThresholdBytes()); // its index was deleted
+                epochs.truncateTo(cut.end());
+                if (!producers.isUnaffectedByTruncation(cut.end())) {
+                    setProducers(producersAfter(cut, planned));
+                }
+                uncommittedMarkers.truncateTo(cut.end());
+                logEnd = cut.end();
+                view = newView();
+                stableOffset = lastStableOffset(highWatermark);
+            }
+            epochs.truncateTo(logEnd);
+            return logEnd;
+        });
+    }
+
+    /** Deletes all records and restarts the log at the offset. Durable on return. */
+    public void truncateFullyAndStartAt(long offset) {
+        checkWritable();
+        compaction.abortCleaningAndRun(segments, () -> resetTo(offset));
+    }
+
+    /** Also installs the producer snapshot, if given. If the disk is full, the snapshot is kept only in memory. */
+    public void truncateFullyAndStartAt(long offset, @Nullable ByteBuffer producerSnapshot) {
+        truncateFullyAndStartAt(offset);
+        var adopted = producerSnapshot == null
+                ? null
+                : ProducerState.decode(
+                        producerSnapshot.duplicate(), storage.config().producers());
+        if (adopted != null) {
+            adopted.setSnapshotOffset(offset);
+            setProducers(adopted);
+            storage.health().runOrFail(() -> {
+                DirectoryHealth.runIfSpace(() -> IndexFiles.writeSnapshot(storage, offset, adopted));
+                return offset;
+            });
+        }
+    }
+
+    private long resetTo(long offset) {
+        view = newView();
+        // Lower the recovery point to the checkpointed start, so that recovery does not expect the deleted data.
+        prepareTruncation(Math.min(pendingDeletion.checkpointedStart(), offset), () -> {});
+        return storage.health().runOrFail(() -> {
+            pendingDeletion.beforeFullTruncation();
+            IndexFiles.deleteAbove(storage, -1);
+            segments.restartAt(offset);
+            epochs.clear();
+            uncommittedMarkers.truncateTo(0);
+            stableOffset = offset;
+            setProducers(new ProducerState(storage.config().producers()));
+            logStart = offset;
+            logEnd = offset;
+            indexFiles.setBytesUncovered(0);
+            view = newView(); // first: checkpointing the new end with the old start would look like corruption
+            durable.restartAt(offset);
+            highWatermark = offset;
+            storage.checkpoint().replace(this::offsets);
+            pendingDeletion.onFullTruncation(offset);
+            compaction.onFullTruncation(offset);
+            return offset;
+        });
+    }
+
+    /** Lowers every durable offset before data is removed. On a full disk it throws, and nothing is truncated. */
+    private void prepareTruncation(long offset, Runnable announcement) {
+        durable.lowerTo(offset);
+        highWatermark = Math.min(highWatermark, offset);
+        stableOffset = Math.min(stableOffset, logStart); // removing a marker reopens its transaction
+        storage.health()
+                .runOrFailUnlessFull(() -> storage.checkpoint().lower(new LogOffsets(logStart, offset, highWatermark)));
+        storage.health().runOrFailUnlessFull(() -> compaction.truncateCheckpoint(offset));
+        storage.health().runOrFailUnlessFull(announcement);
+        truncations.begin();
+        indexFiles.clear();
+        shareRetention.forget();
+    }
+
+    /** Advances the log start offset and queues segments below it for deletion. Open slices stay readable. */
+    public void advanceLogStart(long offset) {
+        checkWritable();
+        Invariant.check(offset <= logEnd, "%s cannot start at %d above its end %d", storage.folder(), offset, logEnd);
+        if (offset <= logStart) {
+            return;
+        }
+        storage.health().runOrFail(() -> {
+            if (offset == logEnd && segments.active().sizeBytes() > 0) {
+                DirectoryHealth.runIfSpace(this::roll); // so that the active segment can be deleted too
+            }
+            logStart = offset;
+            epochs.truncateFromStart(offset, logEnd);
+            view = newView();
+            removeSegmentsBelowStart();
+            return offset;
+        });
+    }
+
+    /**
+     * Removes segments below both the log start and the durable end. Until the new start is checkpointed, recovery
+     * expects all data below the recovery point, so unflushed segments must stay.
+     */
+    private void removeSegmentsBelowStart() {
+        long below = Math.min(logStart, durable.end());
+        boolean cleaned = segments.holdsBelow(below) && compaction.beforeDeleteBelow(below, segments);
+        if (pendingDeletion.takeFrom(segments, below) || cleaned) {
+            view = newView();
+        }
+        compaction.onViewPublished();
+    }
+
+    /** Any thread. */
+    public SegmentsPendingDeletion pendingDeletion() {
+        return pendingDeletion;
+    }
+
+    /** Any thread. */
+    public CompactionState compaction() {
+        return compaction;
+    }
+
+    /** Switches reads to the segments that the cleaner has swapped in. */
+    public void installCleanedSegments() {
+        compaction.install(segments, () -> view = newView());
+    }
+
+    /** Remembers the partition's high watermark for the next checkpoint. */
+    public void updateHighWatermark(long offset) {
+        highWatermark = offset;
+        stableOffset = lastStableOffset(offset);
+    }
+
+    /**
+     * The last stable offset (LSO): the high watermark, or the first offset of the oldest transaction that has no
+     * committed marker. Loop only.
+     */
+    public long lastStableOffset(long highWatermark) {
+        long unstable = Math.min(producers.firstOpenOffset(), uncommittedMarkers.firstOffset(highWatermark));
+        if (corruption() != null) { // readers cannot see the markers of the segments after the corruption
+            for (LogSegment segment : segments.from(view.logEnd())) {
+                unstable = Math.min(unstable, segment.firstAbortedOffset());
+            }
+        }
+        return Math.min(highWatermark, Math.max(logStart, unstable));
+    }
+
+    /** The last stable offset as of {@link #updateHighWatermark}. Any thread; read it before the {@link #view}. */
+    long stableOffset() {
+        return stableOffset;
+    }
+
+    /** The last reported high watermark; initially the checkpointed one. */
+    public long highWatermark() {
+        return highWatermark;
+    }
+
+    private void checkWritable() {
+        checkOnline();
+        Invariant.check(corruption() == null, "log %s is corrupt and read-only", storage.folder());
+    }
+
+    private LogView newView() {
+        return corruption.bound(new LogView(
+                segments.toArray(), logStart, logEnd, segments.active().sizeBytes(), truncations.currentGeneration()));
+    }
+
+    /** Flushes the log and, unless replay is cheap, writes its index files. No writes may follow. */
+    public void flushForShutdown() {
+        if (corruption() != null || storage.health().isOffline()) {
+            return;
+        }
+        if (indexFiles.bytesUncovered() >= storage.config().indexFilesThresholdBytes()) {
+            indexFiles.onRoll(segments.active(), epochs, producers);
+        }
+        if (needsSync() || !indexFiles.isEmpty() || durable.isJournaled()) {
+            var flushTask = beginSync();
+            flushTask.run();
+            completeSync(flushTask);
+        }
+    }
+
+    /** Closes the files without syncing. */
+    public void close() {
+        producers.detach();
+        pendingDeletion.close();
+        compaction.close(segments);
+        segments.release();
+    }
+}

@@ -1,0 +1,90 @@
+package io.flotilla.broker.storage;
+
+import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.broker.storage.segment.BatchCursor;
+import io.flotilla.broker.storage.segment.CorruptLogException;
+import io.flotilla.broker.storage.segment.LogSegment;
+import io.flotilla.model.record.BatchCheck;
+import java.nio.ByteBuffer;
+
+/**
+ * A truncation at the start of the batch that contains an offset. The preceding batches are validated, so that
+ * corruption cannot determine the truncation point.
+ *
+ * @param end the new log end offset
+ * @param position the new size of the segment
+ * @param newestMs largest timestamp remaining in the segment
+ * @param newestOffset base offset of the first batch with that timestamp
+ */
+record Truncation(LogSegment segment, long end, int position, long newestMs, long newestOffset) {
+    static Truncation at(LogSegment segment, long offset) {
+        if (offset <= segment.baseOffset()) {
+            return new Truncation(segment, offset, 0, LogSegment.NO_TIMESTAMP, -1);
+        }
+        long newestMs = LogSegment.NO_TIMESTAMP;
+        long newestOffset = -1;
+        var cursor = new BatchCursor(segment.file(), 0, segment.sizeBytes());
+        long expected = segment.baseOffset();
+        long before = expected;
+        while (cursor.advance()) {
+            var batch = cursor.batch();
+            if (!batch.headerCrcMatches()) {
+                throw corrupt(segment, expected, cursor.position());
+            }
+            if (batch.baseOffset() != expected) { // this header is valid, so the previous batch is corrupt
+                throw corrupt(segment, before, cursor.position());
+            }
+            if (batch.nextOffset() > offset) {
+                if (batch.baseOffset() < offset && !isValid(segment, cursor)) {
+                    throw corrupt(segment, expected, cursor.position());
+                }
+                return new Truncation(segment, batch.baseOffset(), (int) cursor.position(), newestMs, newestOffset);
+            }
+            if (batch.maxTimestampMs() > newestMs) {
+                newestMs = batch.maxTimestampMs();
+                newestOffset = batch.baseOffset();
+            }
+            before = batch.baseOffset();
+            expected = batch.nextOffset();
+        }
+        if (cursor.defect() != null) {
+            throw corrupt(segment, expected, cursor.nextPosition());
+        }
+        return new Truncation(segment, segment.nextOffset(), segment.sizeBytes(), newestMs, newestOffset);
+    }
+
+    /** A bit flip could make a batch appear to span the offset, which would truncate valid data after it. */
+    private static boolean isValid(LogSegment segment, BatchCursor cursor) {
+        var bytes = ByteBuffer.allocate(cursor.batch().sizeBytes());
+        segment.file().read(cursor.position(), bytes);
+        bytes.flip();
+        return BatchCheck.stored(bytes, 0, bytes.limit()) == null;
+    }
+
+    private static CorruptLogException corrupt(LogSegment segment, long offset, long position) {
+        return new CorruptLogException(offset, segment + " is damaged at byte " + position);
+    }
+
+    /** Durably marks the truncation as in progress, before any data is removed. */
+    static void writeMarker(LogStorage storage) {
+        String mark = storage.path(LogFileNames.TRUNCATION_MARKER);
+        if (!storage.disk().exists(mark)) {
+            storage.disk().create(mark).close();
+        }
+        storage.disk().syncDirectory(storage.folder());
+    }
+
+    void apply(LogStorage storage, LogSegments segments) {
+        IndexFiles.deleteAbove(storage, end);
+        segments.removeAbove(segment.baseOffset());
+        if (position < segment.sizeBytes()) {
+            if (segment.deleteIndexFile()) { // first: a stale index looks valid if the segment regrows
+                storage.disk().syncDirectory(storage.folder());
+            }
+            segment.truncateTo(position, end);
+            segment.sync(); // or a power loss could restore the tail, and it might line up with a later segment
+            segment.resetMaxTimestamp(newestMs, newestOffset);
+        }
+        storage.disk().delete(storage.path(LogFileNames.TRUNCATION_MARKER));
+    }
+}

@@ -1,0 +1,143 @@
+package io.flotilla.broker.storage.cleaner;
+
+import io.flotilla.broker.storage.segment.AbortedTransactions;
+import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchRewrite;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.CorruptBatchException;
+import io.flotilla.model.record.RecordReader;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Filters the batches of one cleaning. Retains the latest record of each key, and tombstones until their delete
+ * horizon. Removes records without a key, and those of aborted transactions. Clears the transactional bit of committed
+ * batches, so that they no longer need their marker. Not thread-safe.
+ */
+final class CompactionFilter implements BatchFilter {
+    private final OffsetMap latest;
+    private final Scope scope;
+    private final LongPredicate isNeededByProducerState;
+
+    private long recordsRead;
+    private long recordsKept;
+    private long keyless;
+    private long unreadable;
+
+    /**
+     * The range and times of a cleaning.
+     *
+     * @param start the log start offset; records below it are removed
+     * @param end the first offset that the offset map does not cover; batches from here on are unchanged
+     * @param nowMs milliseconds since the Unix epoch
+     * @param expiryMs tombstones whose delete horizon is at or before this time are removed
+     * @param deleteRetentionMs added to {@code nowMs} to set a new delete horizon
+     * @param markersEnd no replica needs the transaction markers below this offset
+     */
+    record Scope(long start, long end, long nowMs, long expiryMs, long deleteRetentionMs, long markersEnd) {
+        long horizonMs() {
+            long horizon = nowMs + deleteRetentionMs;
+            return horizon < nowMs ? Long.MAX_VALUE : horizon;
+        }
+    }
+
+    /** @param isNeededByProducerState whether the producer state needs the batch with this base offset */
+    CompactionFilter(OffsetMap latest, Scope scope, LongPredicate isNeededByProducerState) {
+        this.latest = latest;
+        this.scope = scope;
+        this.isNeededByProducerState = isNeededByProducerState;
+    }
+
+    @Override
+    public @Nullable ByteBuffer filter(BatchView batch, AbortedTransactions aborted) {
+        if (batch.baseOffset() >= scope.end || batch.isControl()) {
+            boolean obsolete = batch.baseOffset() < Math.min(scope.end, scope.markersEnd)
+                    && !isNeededByProducerState.test(batch.baseOffset());
+            recordsRead += batch.recordCount();
+            recordsKept += obsolete ? 0 : batch.recordCount();
+            return obsolete ? null : batch.entry();
+        }
+        boolean isAborted = aborted.contains(batch);
+        recordsRead += isAborted ? batch.recordCount() : 0;
+        ByteBuffer retained = isAborted ? emptied(batch) : filterReadable(batch);
+        return retained != null && batch.isTransactional() ? withoutTransactionalBit(retained) : retained;
+    }
+
+    private static ByteBuffer withoutTransactionalBit(ByteBuffer entry) {
+        ByteBuffer copy = ByteBuffer.allocate(entry.remaining()).put(entry).flip();
+        BatchPatch.transactional(BatchView.at(copy, 0), false);
+        return copy;
+    }
+
+    private @Nullable ByteBuffer filterReadable(BatchView batch) {
+        try {
+            return filterRecords(batch);
+        } catch (CorruptBatchException e) { // malformed by the producer; consumers cannot read it either
+            unreadable++;
+            return batch.entry();
+        }
+    }
+
+    private @Nullable ByteBuffer filterRecords(BatchView batch) {
+        long horizonMs = batch.deleteHorizonMs();
+        var kept = new BitSet();
+        boolean tombstones = false;
+        int withoutKey = 0;
+        var records = RecordReader.of(batch);
+        for (int i = 0; records.next(); i++) {
+            var key = records.key();
+            withoutKey += key == null ? 1 : 0;
+            boolean last = key != null && records.offset() >= scope.start && records.offset() >= latest.latest(key);
+            boolean tombstone = records.value() == null;
+            if (last && !(tombstone && isPast(horizonMs))) {
+                kept.set(i);
+                tombstones |= tombstone;
+            }
+        }
+        int count = kept.cardinality();
+        recordsRead += batch.recordCount();
+        recordsKept += count;
+        keyless += withoutKey;
+        if (count == 0) {
+            return emptied(batch);
+        }
+        long newHorizonMs = !tombstones
+                ? BatchRewrite.NO_HORIZON
+                : horizonMs == BatchRewrite.NO_HORIZON ? scope.horizonMs() : horizonMs;
+        if (count == batch.recordCount() && newHorizonMs == horizonMs) {
+            return batch.entry();
+        }
+        var rewritten = BatchRewrite.retainRecords(batch, kept, newHorizonMs);
+        return rewritten == null ? batch.entry() : rewritten;
+    }
+
+    private boolean isPast(long horizonMs) {
+        return horizonMs != BatchRewrite.NO_HORIZON && scope.expiryMs >= horizonMs;
+    }
+
+    private @Nullable ByteBuffer emptied(BatchView batch) {
+        if (!batch.isIdempotent() || !isNeededByProducerState.test(batch.baseOffset())) {
+            return null;
+        }
+        return batch.recordCount() == 0 ? batch.entry() : BatchRewrite.emptied(batch);
+    }
+
+    long recordsRead() {
+        return recordsRead;
+    }
+
+    long recordsKept() {
+        return recordsKept;
+    }
+
+    long keyless() {
+        return keyless;
+    }
+
+    /** The batches retained unchanged because their records cannot be parsed. */
+    long unreadable() {
+        return unreadable;
+    }
+}

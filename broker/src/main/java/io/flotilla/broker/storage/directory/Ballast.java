@@ -1,0 +1,73 @@
+package io.flotilla.broker.storage.directory;
+
+import io.flotilla.broker.storage.file.DirectoryHealth;
+import io.flotilla.model.disk.Disk;
+import io.flotilla.model.disk.DiskException;
+import java.nio.ByteBuffer;
+import java.util.Random;
+
+/**
+ * Reserves disk space so that a full disk does not take the directory offline. The ballast file is deleted when there
+ * is no space to replace a required metadata file, and recreated afterwards. Thread-safe.
+ */
+final class Ballast {
+    static final String FILE = "ballast";
+
+    /** Enough for the catalogue and the offsets of some 50,000 logs. */
+    private static final int BYTES_MAX = 4 << 20;
+
+    /** One byte more than the LZ4 window, so a file system cannot compress the repeated block. */
+    private static final int BLOCK_BYTES = 1 << 16;
+
+    private final Disk disk;
+    private final long bytes;
+
+    /** Whether the file has its full size. This and the file are guarded by this. */
+    private boolean isAllocated;
+
+    /** @param freeBytesMin {@code log.free.bytes.min}; 0 disables the ballast */
+    Ballast(Disk disk, long freeBytesMin) {
+        this.disk = disk;
+        this.bytes = Math.min(freeBytesMin, BYTES_MAX);
+    }
+
+    /** Runs a step that changes nothing if it throws FULL; in that case, deletes the ballast and retries it. */
+    void runWithReserve(Runnable step) {
+        try {
+            step.run();
+        } catch (DiskException e) {
+            if (!e.isFull() || bytes == 0) {
+                throw e;
+            }
+            releaseAndRun(step);
+        }
+        fill();
+    }
+
+    private synchronized void releaseAndRun(Runnable step) {
+        isAllocated = false;
+        disk.deleteIfExists(FILE);
+        try {
+            step.run();
+        } finally {
+            fill(); // before other writers use the space
+        }
+    }
+
+    /** Refills the file as far as space allows. A full disk here does not fail the step. */
+    private synchronized void fill() {
+        if (!isAllocated && bytes > 0) {
+            isAllocated = DirectoryHealth.runIfSpace(this::append);
+        }
+    }
+
+    private void append() {
+        var block = new byte[BLOCK_BYTES];
+        new Random(0).nextBytes(block);
+        try (var file = disk.exists(FILE) ? disk.open(FILE) : disk.create(FILE)) {
+            for (long left = bytes - file.size(); left > 0; left = bytes - file.size()) {
+                file.append(ByteBuffer.wrap(block, 0, (int) Math.min(left, BLOCK_BYTES)));
+            }
+        }
+    }
+}

@@ -1,0 +1,148 @@
+package io.flotilla.broker.storage.directory;
+
+import io.flotilla.model.disk.Disk;
+import io.flotilla.model.disk.DiskException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the free space of a log directory. Leaders stop appending below {@code log.free.bytes.min}, followers below
+ * half of it. The rest is reserved for each {@link SpaceUse}, and for truncations, recovery points, checkpoints and
+ * deletions. {@link #refresh} polls the disk about once a second, off the loops; appends are subtracted in between.
+ * Thread-safe.
+ */
+public final class DirectorySpace {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectorySpace.class);
+
+    private static final String HELP =
+            "Free space on its file system, or delete records (retention.bytes, retention.ms," + " delete-records).";
+
+    private final Disk disk;
+    private final long freeBytesMin;
+
+    /** Bytes appended in the directory since it was opened. */
+    private final AtomicLong appended = new AtomicLong();
+
+    /** Free bytes at the last refresh, plus the bytes appended until then. */
+    private volatile long freeWithoutAppends = Long.MAX_VALUE;
+
+    /** Too little space for leader appends. */
+    private volatile boolean low;
+
+    /** Too little space for follower appends. */
+    private volatile boolean veryLow;
+
+    /** Guarded by this: the last query failed. */
+    private boolean unknown;
+
+    /** @param freeBytesMin {@code log.free.bytes.min}; 0 disables the check and the polling */
+    public DirectorySpace(Disk disk, long freeBytesMin) {
+        if (freeBytesMin < 0) {
+            throw new IllegalArgumentException("log.free.bytes.min is " + freeBytesMin + ", it must not be negative");
+        }
+        this.disk = disk;
+        this.freeBytesMin = freeBytesMin;
+    }
+
+    /** Queries the disk and logs state changes; a failed query keeps the last value. Blocks: not on a loop. */
+    public void refresh() {
+        if (freeBytesMin > 0) {
+            queryDisk();
+        }
+    }
+
+    private synchronized void queryDisk() {
+        long before = appended.get();
+        long free;
+        try {
+            free = disk.freeBytes();
+        } catch (DiskException e) {
+            if (!unknown) {
+                LOG.warn(
+                        "Cannot determine the free space of {}; using the last known value until a check succeeds",
+                        disk.name(),
+                        e);
+            }
+            unknown = true;
+            return;
+        }
+        unknown = false;
+        freeWithoutAppends = free > Long.MAX_VALUE - before ? Long.MAX_VALUE : free + before;
+        boolean wasLow = low;
+        low = isBelow(freeBytesMin, wasLow, free);
+        veryLow = isBelow(freeBytesMin / 2, veryLow, free);
+        if (low && !wasLow) {
+            LOG.warn(
+                    "{} Reads continue; writes resume automatically once {} bytes are free",
+                    lowSpaceMessage(),
+                    enough());
+        } else if (wasLow && !low) {
+            LOG.info("Log directory {} has {} bytes free and accepts writes again", disk.name(), free);
+        }
+    }
+
+    /** Applies a hysteresis of one eighth to avoid flapping. */
+    private static boolean isBelow(long limit, boolean was, long free) {
+        return free < (was ? limit + limit / 8 : limit);
+    }
+
+    private long enough() {
+        return freeBytesMin + freeBytesMin / 8;
+    }
+
+    private long freeAsOfNow() {
+        return freeWithoutAppends - appended.get();
+    }
+
+    /** Queries the file system. */
+    public long freeBytes() {
+        return disk.freeBytes();
+    }
+
+    /** Accounts for bytes written to a log or a cleaned segment. */
+    public void onAppended(long bytes) {
+        appended.addAndGet(bytes);
+    }
+
+    public boolean acceptsLeaderAppends() {
+        return !low && freeAsOfNow() >= freeBytesMin;
+    }
+
+    /** Whether a file of this size fits without using the reserve. */
+    public boolean hasRoomFor(long bytes) {
+        return !low && freeAsOfNow() - bytes >= freeBytesMin;
+    }
+
+    /** Whether this many bytes fit in the part of the reserve that is open to this use. */
+    public boolean hasRoomFor(SpaceUse use, long bytes) {
+        return freeAsOfNow() - bytes >= freeBytesMin / use.divisor;
+    }
+
+    /** Accounts for a deleted file that was counted as appended. */
+    public void onDiscarded(long bytes) {
+        appended.addAndGet(-bytes);
+    }
+
+    public boolean acceptsFollowerAppends() {
+        return !veryLow && freeAsOfNow() >= freeBytesMin / 2;
+    }
+
+    /** The cause and remedy of rejected appends, for clients and operators. */
+    public String lowSpaceMessage() {
+        return "log directory " + disk.name() + " has " + Math.max(0, freeAsOfNow())
+                + " bytes free, too few to accept writes with log.free.bytes.min " + freeBytesMin
+                + ". " + HELP;
+    }
+
+    /** The cause and remedy of stalled compaction, for operators. */
+    public String noRoomToCleanMessage() {
+        String free = freeBytesMin == 0
+                ? " has no room for a second copy of a segment. "
+                : " has " + Math.max(0, freeAsOfNow())
+                        + " bytes free, too few for a second copy of a segment in addition to" + " log.free.bytes.min "
+                        + freeBytesMin
+                        + ". ";
+        return "log directory " + disk.name() + free + HELP;
+    }
+}

@@ -1,0 +1,489 @@
+package io.flotilla.broker.storage.directory;
+
+import io.flotilla.broker.storage.Flusher;
+import io.flotilla.broker.storage.IndexRepair;
+import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.LogRecovery;
+import io.flotilla.broker.storage.LogStorage;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.file.DirectoryHealth;
+import io.flotilla.broker.storage.file.LogFolder;
+import io.flotilla.model.disk.Disk;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.disk.DiskLock;
+import io.flotilla.model.error.Invariant;
+import io.flotilla.model.error.Invariant.InvariantBroken;
+import io.flotilla.model.id.DirectoryId;
+import io.flotilla.model.id.IncarnationId;
+import io.flotilla.model.id.PartitionId;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * One entry of {@code log.dirs}: its identity, incarnations, catalogue and logs. Thread-safe, but only one thread at a
+ * time may open or delete a given log. Queries do no I/O; changes block and are serialized. The process closes it once
+ * no loop uses its logs.
+ */
+public final class LogDirectory {
+    private static final String DAMAGED = ".damaged-";
+    private static final String DUPLICATE = ".duplicate-";
+
+    /** The commit journal is trimmed at this size, which spreads the fsyncs of its segments over many commits. */
+    private static final long TRIM_BYTES = 64L << 20;
+
+    /** A smaller journal is trimmed after this many checkpoints, so that it does not keep deleted segments open. */
+    private static final int TRIM_CHECKPOINTS = 12;
+
+    private final Disk disk;
+    private final LogConfig config;
+    private final long journalSeed;
+    private final DiskLock lock;
+    private final DirectoryMetadata content;
+    private final DirectoryHealth health;
+    private final Flusher flusher;
+    private final DirectorySpace space;
+
+    private final ConcurrentSkipListMap<PartitionId, PartitionLog> open = new ConcurrentSkipListMap<>();
+    final FutureLogs futureLogs;
+    private int checkpointsSinceTrim;
+    private volatile boolean shuttingDown;
+
+    private LogDirectory(
+            Disk disk, DirectorySettings settings, DiskLock lock, DirectoryMetadata content, Flusher flusher) {
+        this.disk = disk;
+        this.config = settings.log();
+        this.journalSeed = settings.journalSeed();
+        this.space = new DirectorySpace(disk, settings.freeBytesMin());
+        space.refresh();
+        this.lock = lock;
+        this.content = content;
+        this.health = flusher.health();
+        this.flusher = flusher;
+        this.futureLogs = new FutureLogs(this, content, open);
+    }
+
+    /**
+     * Locks the directory, formats it if empty, and checks that it belongs to this broker.
+     *
+     * @param flushing runs flushes serially and never interrupts them
+     * @param onFailure called once, on any thread, when the directory goes offline; must not block
+     * @throws InvalidLogDirectoryException if it has another owner or unusable metadata
+     * @throws DiskException if another process uses it, or the disk fails
+     */
+    public static LogDirectory open(
+            Disk disk, DirectorySettings settings, Executor flushing, Consumer<DiskException> onFailure) {
+        return open(disk, settings, flushing, Runnable::run, onFailure);
+    }
+
+    /** @param recovery fsyncs the segments of a journal replay in parallel */
+    public static LogDirectory open(
+            Disk disk,
+            DirectorySettings settings,
+            Executor flushing,
+            Executor recovery,
+            Consumer<DiskException> onFailure) {
+        var lock = disk.lock(DirectoryMetadata.LOCK);
+        boolean opened = false;
+        try {
+            var content = DirectoryMetadata.load(disk, settings, recovery);
+            var health = new DirectoryHealth(disk.name(), onFailure);
+            var flusher = new Flusher(flushing, health, content.offsets()::syncJournal);
+            var directory = new LogDirectory(disk, settings, lock, content, flusher);
+            opened = true;
+            return directory;
+        } finally {
+            if (!opened) {
+                lock.close();
+            }
+        }
+    }
+
+    public DirectoryId id() {
+        return content.identity().directoryId();
+    }
+
+    /** The name used in messages, normally the path. */
+    public String name() {
+        return disk.name();
+    }
+
+    public DirectoryHealth health() {
+        return health;
+    }
+
+    public Flusher flusher() {
+        return flusher;
+    }
+
+    /** Whether the incarnation of {@link #brokerEpoch}, and every later one, shut down cleanly. */
+    public boolean hadCleanShutdown() {
+        return content.cleanShutdown().wasFound();
+    }
+
+    /** Folders that are not in the catalogue; they were renamed and are otherwise untouched. */
+    public List<String> strayFolders() {
+        return List.copyOf(content.strayFolders());
+    }
+
+    /** The broker epoch of the last registration recorded in this directory; -1 if there is none. */
+    public synchronized long brokerEpoch() {
+        return content.mark().brokerEpoch();
+    }
+
+    /** Records the epoch of this incarnation's registration; durable on return. */
+    public synchronized void recordBrokerEpoch(long epoch) {
+        run(() -> {
+            content.mark().recordBrokerEpoch(epoch);
+            content.cleanShutdown().registered();
+        });
+    }
+
+    /** The incarnations that used the directory, oldest first. */
+    public synchronized List<IncarnationId> incarnations() {
+        return content.mark().incarnations();
+    }
+
+    /** Durably records this incarnation. Must precede registration (R6). */
+    public synchronized void recordIncarnation(IncarnationId incarnation) {
+        run(() -> content.mark().add(incarnation));
+    }
+
+    /** Makes later starts fail until an operator intervenes; see {@link DuplicateNodeIdFile}. Best effort. */
+    public void markDuplicateNodeId() {
+        health.tryRun(() -> DuplicateNodeIdFile.write(disk));
+    }
+
+    /** The newest metadata that the broker has applied to this directory's logs. */
+    public MetadataPosition metadataPosition() {
+        return content.metadataPosition().current();
+    }
+
+    /** No I/O; {@link #flushMetadataPosition} and {@link #checkpoint} write it. Metadata loop only. */
+    public void advanceMetadataPosition(MetadataPosition position) {
+        content.metadataPosition().advance(position);
+    }
+
+    /** Blocks only if the position has advanced. A failure other than a full disk takes the directory offline. */
+    public void flushMetadataPosition() {
+        if (!health.isOffline()) {
+            health.tryRun(content.metadataPosition()::flush);
+        }
+    }
+
+    /** Logs that the directory must hold, lost ones included. */
+    public List<PartitionId> logs() {
+        return content.catalogue().listed();
+    }
+
+    public int logCount() {
+        return content.catalogue().count();
+    }
+
+    /** The free space tracker, which the caller must refresh about once a second. */
+    public DirectorySpace space() {
+        return space;
+    }
+
+    /** Whether {@link #logs} includes the log. */
+    public boolean holds(PartitionId partition) {
+        return content.catalogue().lists(partition);
+    }
+
+    /** Missing logs and corrupt open logs. They stay lost, across restarts, until {@link #replaceLost}. */
+    public List<PartitionId> lost() {
+        var lost = new TreeSet<>(content.missingLogs());
+        open.forEach((partition, log) -> {
+            if (log.isLost()) {
+                lost.add(partition);
+            }
+        });
+        return List.copyOf(lost);
+    }
+
+    public boolean isLost(PartitionId partition) {
+        var log = open.get(partition);
+        return content.missingLogs().contains(partition) || (log != null && log.isLost());
+    }
+
+    /** Whether a start found the log in the middle of a move, and the broker has not been unfenced since. */
+    public boolean wasMoving(PartitionId partition) {
+        return content.recoveredMoves().contains(partition)
+                || content.catalogue().status(partition) == LogCatalogue.Status.LEFT;
+    }
+
+    /** Allows {@link RecoveredMovesFile} to be deleted: the controller now knows of all lost logs. No I/O. */
+    public void onBrokerUnfenced() {
+        content.recoveredMoves().markObsolete();
+    }
+
+    /** Does no I/O. */
+    public DirectoryUsage usage() {
+        return DirectoryUsage.of(open.values());
+    }
+
+    public NavigableMap<PartitionId, PartitionLog> openLogs() {
+        return Collections.unmodifiableNavigableMap(open);
+    }
+
+    /** Durably adds new logs, given topic names by partition. Each folder is created with its first file. */
+    public synchronized void create(Map<PartitionId, String> topics) {
+        var missing = new LinkedHashMap<>(topics);
+        missing.keySet().removeIf(content.catalogue()::lists);
+        if (missing.isEmpty()) {
+            return;
+        }
+        missing.replaceAll(LogFolder::name);
+        run(() -> {
+            content.offsets().forget(missing.keySet()); // first: a stale recovery point would imply a lost folder
+            content.catalogue().plan(missing);
+            missing.forEach(content.folders()::plan);
+        });
+    }
+
+    /** Opens a listed log that is not missing, replaying it from its last checkpoint. A corrupt log is read-only. */
+    public PartitionLog openLog(PartitionId partition) {
+        var log = recoverLog(partition);
+        completeRecovery();
+        return log;
+    }
+
+    /** Like {@link #openLog}, for many logs: do not use them until {@link #completeRecovery} returns. */
+    public PartitionLog recoverLog(PartitionId partition) {
+        var storage = storageOf(partition);
+        PartitionLog log;
+        try {
+            log = LogRecovery.open(storage, content.offsets().of(partition));
+        } catch (DiskException e) {
+            health.fail(e);
+            throw e;
+        }
+        open.put(partition, log);
+        return log;
+    }
+
+    /** Makes the new recovery points durable with one fsync, so later corruption below them is detected. */
+    public void completeRecovery() {
+        health.runOrFail(() -> {
+            content.offsets().syncJournalWithReserve();
+            return 0;
+        });
+    }
+
+    LogStorage storageOf(PartitionId partition) {
+        run(content.offsets()::checkReplayed);
+        var folder = content.folders().of(partition);
+        if (folder == null) {
+            throw new IllegalArgumentException(
+                    "log " + partition + " was removed from " + name() + ", or never existed there");
+        }
+        Invariant.check(!open.containsKey(partition), "log %s is already open", partition);
+        return new LogStorage(disk, folder, config, health, content.offsets().checkpointOf(partition));
+    }
+
+    /**
+     * Replaces a lost log with an empty one for {@link #openLog}, and returns the new name of the corrupt folder. Call
+     * only once the applied metadata no longer relies on this replica.
+     */
+    public synchronized Optional<String> replaceLost(PartitionId partition, String topic) {
+        Invariant.check(content.catalogue().lists(partition), "log %s does not belong to %s", partition, name());
+        String[] kept = new String[1];
+        run(() -> {
+            content.offsets().forget(List.of(partition));
+            close(partition);
+            kept[0] = content.folders().quarantine(partition, DAMAGED);
+            content.folders().create(partition, LogFolder.name(partition, topic));
+            content.replaced(partition);
+        });
+        return Optional.ofNullable(kept[0]);
+    }
+
+    /** Renames the folder of an unopened log, which then counts as missing. */
+    public synchronized void quarantine(PartitionId partition) {
+        Invariant.check(!open.containsKey(partition), "log %s is open", partition);
+        run(() -> {
+            content.catalogue().requireFolders(List.of(partition)); // or an empty log would look intact on restart
+            content.folders().quarantine(partition, DUPLICATE);
+            disk.syncDirectory("");
+            content.missingLogs().add(partition);
+        });
+    }
+
+    /** Removes a missing log from the catalogue, because another directory holds it. */
+    public synchronized void disown(PartitionId partition) {
+        Invariant.check(content.missingLogs().contains(partition), "log %s is not missing from %s", partition, name());
+        run(() -> {
+            content.catalogue().disown(partition);
+            content.offsets().forget(List.of(partition));
+            content.missingLogs().remove(partition);
+        });
+    }
+
+    /** Durably deletes logs, open or not. Open slices stay readable. */
+    public synchronized void delete(Collection<PartitionId> partitions) {
+        var held = partitions.stream().filter(content.catalogue()::lists).toList();
+        if (held.isEmpty()) {
+            return;
+        }
+        run(() -> {
+            content.catalogue().beginDelete(held);
+            held.forEach(this::close);
+            content.folders().delete(held);
+            content.catalogue().endDelete(held);
+            content.offsets().forget(held);
+            content.missingLogs().removeAll(held);
+        });
+    }
+
+    void close(PartitionId partition) {
+        var log = open.remove(partition);
+        if (log != null) {
+            log.close();
+        }
+    }
+
+    /** Checkpoints changed offsets. Call every few seconds, off the loops. Throws FULL if the disk is full. */
+    public void checkpoint() {
+        if (health.isOffline()) {
+            return;
+        }
+        try {
+            content.offsets().update(open);
+            updateDirectoryFiles();
+            DirectoryHealth.runIfSpace(content.metadataPosition()::flush);
+            maintainJournal();
+        } catch (InvariantBroken e) {
+            throw e;
+        } catch (RuntimeException e) {
+            throw e instanceof DiskException known && known.isFull() ? known : failed(e);
+        }
+    }
+
+    /** Switches to the commit journal at the next checkpoint. Older versions cannot open the directory afterwards. */
+    public void enableCommitJournal() {
+        content.offsets().enableCommitJournal(space);
+    }
+
+    /** Like {@link #enableCommitJournal}, for a journal whose files are preallocated and recycled. */
+    public void enablePreallocatedJournal() {
+        content.offsets().enablePreallocation(journalSeed);
+        enableCommitJournal();
+    }
+
+    private void maintainJournal() {
+        var offsets = content.offsets();
+        DirectoryHealth.runIfSpace(() -> offsets.upgradeJournal(this::abortsTrim));
+        checkpointsSinceTrim++;
+        if (checkpointsSinceTrim >= TRIM_CHECKPOINTS
+                || offsets.commitJournalBytes() >= TRIM_BYTES
+                || !space.acceptsLeaderAppends()) {
+            trimJournal();
+        }
+    }
+
+    /** Aborts a running trim of the journal; {@link #close} fsyncs the remaining logs in parallel. */
+    public void beginShutdown() {
+        shuttingDown = true;
+    }
+
+    /** Trims the commit journal now, which {@link #checkpoint} does when it is due. Checkpoint thread only. */
+    public void trimJournal() {
+        if (DirectoryHealth.runIfSpace(
+                () -> content.offsets().trimJournal(this::abortsTrim, space.acceptsLeaderAppends()))) {
+            checkpointsSinceTrim = 0;
+        }
+    }
+
+    private boolean abortsTrim() {
+        return shuttingDown || health.isOffline();
+    }
+
+    private synchronized void updateDirectoryFiles() {
+        content.markCreatedFoldersPresent(disk);
+        content.recoveredMoves().deleteIfObsolete();
+    }
+
+    /**
+     * Frees unused segments and indexes, and rewrites corrupt indexes. Call every few seconds, off the loops. Blocks.
+     */
+    public void releaseUnusedResources(long nowNanos) {
+        for (var log : open.values()) {
+            log.pendingDeletion().delete(nowNanos, !space.acceptsLeaderAppends());
+            log.compaction().release(nowNanos);
+            log.dropIdleIndexes(nowNanos);
+            IndexRepair.repairKnown(log);
+        }
+    }
+
+    /** Like {@link #close(Executor)}, but flushes the logs one at a time. */
+    public void close() {
+        close(Runnable::run);
+    }
+
+    /**
+     * Flushes and closes all logs and, unless offline, records a clean shutdown. No loop or flush may still use a log.
+     *
+     * @param flushing flushes the logs in parallel
+     */
+    public synchronized void close(Executor flushing) {
+        try {
+            if (!health.isOffline()) {
+                closeCleanly(flushing);
+            }
+        } catch (DiskException e) {
+            health.fail(e);
+        } finally {
+            open.values().forEach(PartitionLog::close);
+            open.clear();
+            futureLogs.close();
+            content.offsets().close();
+            lock.close();
+        }
+    }
+
+    private void closeCleanly(Executor flushing) {
+        try {
+            CompletableFuture.allOf(open.values().stream()
+                            .map(log -> CompletableFuture.runAsync(log::flushForShutdown, flushing))
+                            .toArray(CompletableFuture[]::new))
+                    .join();
+        } catch (CompletionException e) {
+            throw new DiskException(DiskException.Kind.IO, "failed to close a log in " + name() + ": " + e, e);
+        }
+        checkpoint();
+        if (!health.isOffline()) {
+            DirectoryHealth.runIfSpace(() -> content.offsets().trimJournal(() -> false, false));
+            content.cleanShutdown().write();
+        }
+    }
+
+    /** Runs a metadata change. Any failure leaves memory and disk inconsistent, so the directory goes offline. */
+    void run(Runnable step) {
+        health.checkOnline();
+        try {
+            step.run();
+        } catch (InvariantBroken e) {
+            throw e;
+        } catch (RuntimeException e) {
+            throw failed(e);
+        }
+    }
+
+    private DiskException failed(RuntimeException e) {
+        var cause = e instanceof DiskException known
+                ? known
+                : new DiskException(DiskException.Kind.IO, "an update of log directory " + name() + " failed: " + e, e);
+        health.fail(cause);
+        return cause;
+    }
+}

@@ -1,0 +1,389 @@
+package io.flotilla.broker.storage.directory;
+
+import io.flotilla.broker.storage.LogOffsets;
+import io.flotilla.broker.storage.LogStorage;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.SegmentRange;
+import io.flotilla.broker.storage.directory.CheckpointContents.JournalState;
+import io.flotilla.broker.storage.file.DirectoryHealth;
+import io.flotilla.broker.storage.segment.LogSegment;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.id.PartitionId;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The durable offsets of a directory's logs: a periodic checkpoint file, plus a {@link FlushJournal} for flushes since.
+ * Recovery thus knows every acknowledged flush and can tell corruption from a torn write. Shared by the loops, the
+ * flusher and the checkpoint thread. The lock is held from reading offsets until they are written, so an older value
+ * never overwrites a newer one.
+ */
+public final class OffsetCheckpoint {
+    public static final String FILE = "offsets";
+
+    private final DirectoryFile file;
+    private final @Nullable DiskException replayFailure;
+
+    /** Guarded by this: the handles of open logs. Any other handle writes nothing. */
+    private final TreeMap<PartitionId, LogCheckpoint> openCheckpoints = new TreeMap<>();
+
+    /** Guarded by this: the last checkpoint, with the recovery points journaled since. */
+    private CheckpointContents contents;
+
+    /** Written under this. */
+    private volatile FlushJournal journal;
+
+    /** Null until the cluster's feature level allows the commit journal. */
+    private volatile @Nullable DirectorySpace journalSpace;
+
+    /** The number of the first file, if the commit journal has to be created. */
+    private volatile long firstJournalFile = 1;
+
+    private OffsetCheckpoint(DirectoryFile file, DirectoryRepair.Result recovered, FlushJournal journal) {
+        this.file = file;
+        this.contents = recovered.checkpoint();
+        this.replayFailure = recovered.replayFailure();
+        this.journal = journal;
+    }
+
+    /** Durably writes the first checkpoint, then an empty journal. A crash in between makes the next start repair. */
+    static void create(DirectoryFile file, Map<PartitionId, LogOffsets> offsets) {
+        var disk = file.disk();
+        if (disk.deleteIfExists(RecoveryPointJournal.FILE)) {
+            disk.syncDirectory(""); // its entries could match a new generation
+        }
+        file.replace(new CheckpointContents(1, new TreeMap<>(offsets), null).encode());
+        disk.create(RecoveryPointJournal.FILE).close();
+        disk.syncDirectory("");
+    }
+
+    /**
+     * Opens the journal and, if space allows, folds it into the checkpoint. A commit journal must be replayed first.
+     */
+    static OffsetCheckpoint open(DirectoryFile file, DirectoryRepair.Result recovered) {
+        var disk = file.disk();
+        var state = recovered.checkpoint().journal();
+        var checkpoint = new OffsetCheckpoint(
+                file,
+                recovered,
+                state == null
+                        ? RecoveryPointJournal.replay(disk, recovered.checkpoint())
+                        : new CommitJournal(disk, state));
+        if (recovered.replayFailure() == null) {
+            DirectoryHealth.runIfSpace(() -> checkpoint.update(Map.of()));
+            if (state != null) {
+                disk.deleteIfExists(RecoveryPointJournal.FILE); // left by an interrupted upgrade
+            }
+        }
+        return checkpoint;
+    }
+
+    /** Throws if the replay failed, so that neither a log nor the checkpoint changes before the next attempt. */
+    void checkReplayed() {
+        if (replayFailure != null) {
+            throw replayFailure;
+        }
+    }
+
+    synchronized LogOffsets of(PartitionId partition) {
+        return contents.of(partition);
+    }
+
+    /** Creates a log's handle, valid until the log is removed or reopened. */
+    synchronized LogCheckpoint checkpointOf(PartitionId partition) {
+        var handle = new LogCheckpoint(partition);
+        openCheckpoints.put(partition, handle);
+        return handle;
+    }
+
+    /** Makes the recorded recovery points durable. Any thread. */
+    void syncJournal() {
+        checkReplayed();
+        journal.sync();
+    }
+
+    /** Like {@link #syncJournal}, but uses the ballast if a copy-on-write file system is too full for the write. */
+    void syncJournalWithReserve() {
+        file.ballast().runWithReserve(this::syncJournal);
+    }
+
+    final class LogCheckpoint implements LogStorage.Checkpoint {
+        private final PartitionId partition;
+
+        private LogCheckpoint(PartitionId partition) {
+            this.partition = partition;
+        }
+
+        @Override
+        public boolean recordSync(LongSupplier end) {
+            synchronized (OffsetCheckpoint.this) {
+                long now = end.getAsLong();
+                if (!isCurrent()) {
+                    return false;
+                }
+                boolean needsEntry = now > of(partition).recoveryPoint() || dirtySegment() != null;
+                if (needsEntry && !journal.add(contents.generation(), partition, now)) {
+                    return checkpointForDeletion(now);
+                }
+                contents.raise(partition, now);
+                return true;
+            }
+        }
+
+        /** Segments are deleted only once flushed, so on a full disk that flush is recorded with the ballast. */
+        private boolean checkpointForDeletion(long end) {
+            var old = of(partition);
+            var next = new LogOffsets(old.logStart(), Math.max(old.recoveryPoint(), end), old.highWatermark());
+            return old.logStart() > old.recoveryPoint()
+                    && DirectoryHealth.runIfSpace(
+                            () -> write(with(Map.of(partition, next)), journalStateWithout(Set.of(partition))));
+        }
+
+        @Override
+        public boolean recordData(long end, Supplier<@Nullable SegmentRange> data) {
+            synchronized (OffsetCheckpoint.this) {
+                var range = data.get();
+                var space = journalSpace;
+                if (range == null
+                        || space == null
+                        || !isCurrent()
+                        || !space.hasRoomFor(range.length())
+                        || !(journal instanceof CommitJournal commits
+                                && commits.addData(contents.generation(), partition, end, range))) {
+                    return false;
+                }
+                space.onAppended(range.length());
+                contents.raise(partition, end);
+                return true;
+            }
+        }
+
+        @Override
+        public void syncJournaledSegment(List<LogSegment> except) {
+            synchronized (OffsetCheckpoint.this) {
+                var segment = dirtySegment();
+                if (segment != null && !except.contains(segment)) {
+                    segment.sync();
+                }
+            }
+        }
+
+        @Override
+        public boolean mayRepeatReplay() {
+            return journal instanceof CommitJournal commits && commits.awaitsCheckpointAfterReplay();
+        }
+
+        @Override
+        public void lower(LogOffsets limit) {
+            synchronized (OffsetCheckpoint.this) {
+                var checkpointed = of(partition);
+                long recoveryPoint = Math.min(checkpointed.recoveryPoint(), limit.recoveryPoint());
+                long highWatermark = Math.min(checkpointed.highWatermark(), limit.highWatermark());
+                var next = new LogOffsets(checkpointed.logStart(), recoveryPoint, highWatermark);
+                if (isCurrent() && (!next.equals(checkpointed) || dirtySegment() != null)) {
+                    syncJournaledSegment(List.of());
+                    write(with(Map.of(partition, next)), journalStateWithout(Set.of(partition)));
+                }
+            }
+        }
+
+        @Override
+        public void replace(Supplier<LogOffsets> now) {
+            synchronized (OffsetCheckpoint.this) {
+                if (isCurrent()) {
+                    var next = merged(partition, now.get());
+                    if (!next.equals(of(partition))) {
+                        write(with(Map.of(partition, next)), journalStateWithout(Set.of()));
+                    }
+                }
+            }
+        }
+
+        private @Nullable LogSegment dirtySegment() {
+            return journal instanceof CommitJournal commits ? commits.dirtySegment(partition) : null;
+        }
+
+        private boolean isCurrent() {
+            return openCheckpoints.get(partition) == this;
+        }
+    }
+
+    /** Writes the logs' current offsets if any changed. */
+    synchronized void update(Map<PartitionId, PartitionLog> logs) {
+        var updates = new TreeMap<PartitionId, LogOffsets>();
+        logs.forEach((partition, log) -> {
+            if (openCheckpoints.containsKey(partition) && log.corruption() == null) { // skip removed and lost logs
+                var next = merged(partition, log.offsets());
+                if (!next.equals(of(partition))) {
+                    updates.put(partition, next);
+                }
+            }
+        });
+        if (!updates.isEmpty() || journal.hasNewEntries()) {
+            write(with(updates), journalStateWithout(Set.of()));
+        }
+    }
+
+    /** Keeps the higher recovery point: a flush is recorded here before its log learns that it has completed. */
+    private LogOffsets merged(PartitionId partition, LogOffsets now) {
+        return new LogOffsets(
+                now.logStart(), Math.max(of(partition).recoveryPoint(), now.recoveryPoint()), now.highWatermark());
+    }
+
+    void forget(Collection<PartitionId> partitions) {
+        var segments = retainDirtySegments();
+        try {
+            remove(partitions);
+        } finally {
+            segments.forEach(LogSegment::release); // without the lock, since freeing a deleted file is slow
+        }
+    }
+
+    private synchronized List<LogSegment> retainDirtySegments() {
+        return journal instanceof CommitJournal commits ? commits.retainDirtySegments() : List.of();
+    }
+
+    private synchronized void remove(Collection<PartitionId> partitions) {
+        openCheckpoints.keySet().removeAll(partitions);
+        if (partitions.stream().anyMatch(contents.offsets()::containsKey)) {
+            var next = with(Map.of());
+            next.keySet().removeAll(partitions);
+            write(next, journalStateWithout(new TreeSet<>(partitions)));
+        }
+    }
+
+    /** Allows the commit journal, for as long as the directory has space. No I/O. */
+    void enableCommitJournal(DirectorySpace space) {
+        journalSpace = space;
+    }
+
+    /** Allows the commit journal to be preallocated. No I/O. */
+    void enablePreallocation(long seed) {
+        firstJournalFile = CommitJournal.firstPreallocatedNumber(seed);
+    }
+
+    /** Replaces the journal with the newest kind that is enabled. Same caller as {@link #trimJournal}. */
+    void upgradeJournal(BooleanSupplier aborted) {
+        long number = firstJournalFile;
+        if (journalSpace == null) {
+            return;
+        }
+        if (journal instanceof CommitJournal old) {
+            synchronized (this) {
+                if (old.isPreallocated() || !CommitJournal.isPreallocated(number)) {
+                    return;
+                }
+                old.rejectData();
+            }
+            trimJournal(aborted, false);
+        }
+        replaceJournal(number);
+    }
+
+    private synchronized void replaceJournal(long number) {
+        var old = journal;
+        if (old instanceof CommitJournal commits && commits.hasDirtyLogs()) {
+            return; // the trim was aborted
+        }
+        var disk = file.disk();
+        var state = JournalState.empty(number);
+        disk.deleteIfExists(CommitJournal.SPARE); // left over from a journal that DirectoryRepair renamed
+        CommitJournal.createFile(disk, number);
+        writeFile(contents.offsets(), state);
+        journal = new CommitJournal(disk, state);
+        old.close();
+        disk.deleteIfExists(RecoveryPointJournal.FILE);
+        CommitJournal.deleteUnlistedFiles(disk, state);
+    }
+
+    synchronized long commitJournalBytes() {
+        return journal instanceof CommitJournal commits ? commits.sizeBytes() : 0;
+    }
+
+    /**
+     * Fsyncs the journaled segments while commits continue, and deletes their entries. One caller at a time.
+     *
+     * @param keepSpace whether a preallocated journal that is in use keeps its files for reuse
+     */
+    void trimJournal(BooleanSupplier aborted, boolean keepSpace) {
+        if (!(journal instanceof CommitJournal commits)) {
+            return;
+        }
+        boolean empty = commitJournalBytes() == 0;
+        if (empty || !keepSpace) {
+            file.disk().deleteIfExists(CommitJournal.SPARE);
+        }
+        if (empty && !commits.holdsSpace()) {
+            return;
+        }
+        List<LogSegment> segments;
+        JournalState rolled;
+        synchronized (this) {
+            rolled = commits.prepareRoll();
+            write(contents.offsets(), rolled);
+            segments = commits.retainDirtySegments();
+        }
+        try {
+            for (var dirty : segments) {
+                if (aborted.getAsBoolean()) {
+                    return;
+                }
+                dirty.sync();
+            }
+        } finally {
+            segments.forEach(LogSegment::release);
+        }
+        JournalState trimmed;
+        synchronized (this) {
+            trimmed = commits.trimmedState();
+            write(contents.offsets(), trimmed);
+        }
+        long retired = trimmed.firstFile() - 1;
+        if (keepSpace && !empty && CommitJournal.isPreallocated(retired)) {
+            CommitJournal.recycle(file.disk(), retired, rolled.syncedBytesOf(retired));
+        }
+        CommitJournal.deleteUnlistedFiles(file.disk(), trimmed);
+    }
+
+    private NavigableMap<PartitionId, LogOffsets> with(Map<PartitionId, LogOffsets> updates) {
+        var next = new TreeMap<>(contents.offsets());
+        next.putAll(updates);
+        return next;
+    }
+
+    private @Nullable JournalState journalStateWithout(Set<PartitionId> logs) {
+        return journal instanceof CommitJournal commits ? commits.stateWithout(logs) : null;
+    }
+
+    /** Replaces the file. If the disk is full, throws and leaves both the file and this object unchanged. */
+    private void write(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
+        writeFile(offsets, state);
+        if (state != null && journal instanceof CommitJournal commits) {
+            commits.apply(state);
+        }
+        journal.onCheckpoint();
+    }
+
+    private void writeFile(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
+        checkReplayed();
+        if (state != null) {
+            syncJournalWithReserve(); // the recovery points cover journaled data
+        }
+        var next = new CheckpointContents(contents.generation() + 1, offsets, state);
+        file.replace(next.encode());
+        contents = next;
+    }
+
+    synchronized void close() {
+        journal.close();
+    }
+}

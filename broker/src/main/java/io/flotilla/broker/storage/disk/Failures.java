@@ -1,0 +1,81 @@
+package io.flotilla.broker.storage.disk;
+
+import io.flotilla.model.disk.DescriptorExhaustion;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.disk.DiskException.Kind;
+import java.io.IOException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Classifies the operating system's I/O errors. */
+final class Failures {
+    private Failures() {}
+
+    static DiskException of(String what, IOException cause) {
+        return new DiskException(kindOf(cause), what + ": " + describe(cause), cause);
+    }
+
+    /** Whether an open failed with EMFILE or ENFILE. */
+    static boolean isOutOfDescriptors(IOException cause) {
+        return DescriptorExhaustion.caused(cause)
+                || (cause instanceof FileSystemException failure
+                        && failure.getReason() != null
+                        && anyOpenFailsWith(failure.getReason()));
+    }
+
+    /** Error messages may be localized. If opening /dev/null fails for the same reason, the disk is not the cause. */
+    private static boolean anyOpenFailsWith(String reason) {
+        try {
+            FileChannel.open(Path.of("/dev/null")).close();
+            return false;
+        } catch (IOException e) {
+            return e instanceof FileSystemException failure && reason.equals(failure.getReason());
+        }
+    }
+
+    private static Kind kindOf(IOException cause) {
+        if (cause instanceof NoSuchFileException) {
+            return Kind.NOT_FOUND;
+        }
+        if (cause instanceof FileAlreadyExistsException) {
+            return Kind.ALREADY_EXISTS;
+        }
+        if (cause instanceof AccessDeniedException) {
+            return Kind.ACCESS_DENIED;
+        }
+        if (cause instanceof ClosedChannelException) {
+            return Kind.CLOSED;
+        }
+        return isFull(cause.getMessage()) ? Kind.FULL : Kind.IO;
+    }
+
+    /** The JDK reports ENOSPC and EDQUOT only through the system's message. */
+    private static boolean isFull(@Nullable String message) {
+        if (message == null) {
+            return false;
+        }
+        var text = message.toLowerCase(Locale.ROOT);
+        return text.contains("no space left") || text.contains("quota exceeded");
+    }
+
+    private static String describe(IOException cause) {
+        String message = cause.getMessage();
+        if (cause instanceof FileSystemException failure && failure.getReason() == null) {
+            // The JDK's message is only the path.
+            return switch (kindOf(cause)) {
+                case NOT_FOUND -> message + ": no such file or directory";
+                case ALREADY_EXISTS -> message + ": a file of that name already exists";
+                case ACCESS_DENIED -> message + ": permission denied";
+                default -> String.valueOf(message);
+            };
+        }
+        return message == null ? cause.getClass().getSimpleName() : message;
+    }
+}

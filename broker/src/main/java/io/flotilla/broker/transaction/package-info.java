@@ -1,8 +1,0 @@
-/**
- * The transaction coordinator's state machine (docs/design/transactions.md). Pure: must not know threads, the network
- * or files.
- */
-@NullMarked
-package io.flotilla.broker.transaction;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,290 @@
+package io.flotilla.broker.coordinator.kv.core;
+
+import static io.flotilla.broker.coordinator.kv.core.KvFixture.ALICE;
+import static io.flotilla.broker.coordinator.kv.core.KvFixture.add;
+import static io.flotilla.broker.coordinator.kv.core.KvFixture.delete;
+import static io.flotilla.broker.coordinator.kv.core.KvFixture.describe;
+import static io.flotilla.broker.coordinator.kv.core.KvFixture.put;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.proto.internal.v1.KvRequest;
+import io.flotilla.proto.internal.v1.LockPlace;
+import io.flotilla.proto.v1.DescribeStoreResponse;
+import io.flotilla.proto.v1.KeyCondition;
+import io.flotilla.proto.v1.ListRequest;
+import io.flotilla.proto.v1.ListResponse;
+import io.flotilla.proto.v1.LockToken;
+import io.flotilla.proto.v1.TxnResponse;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class KvCoreTest {
+    private final KvFixture store = new KvFixture(new KvSettings(65_536, 16_384, 1L << 30));
+
+    @Test
+    void aRejectedOperationLeavesTheWholeTransactionUnapplied() {
+        store.write("/text", "abc");
+        store.write("/max", Long.toString(Long.MAX_VALUE));
+
+        assertThatThrownBy(() -> store.commit(store.txn(put("/a", "1", 0), add("/text", 1))))
+                .hasMessageContaining("not a 64-bit integer");
+        assertThatThrownBy(() -> store.commit(store.txn(put("/a", "1", 0), add("/max", 1))))
+                .hasMessageContaining("overflow");
+        assertThatThrownBy(() -> store.commit(store.txn(put("/a", "1", 0), delete("/a"))))
+                .hasMessageContaining("twice");
+        assertThatThrownBy(() -> store.commit(store.txn(put("/a", "1", 0), put("/b", "1", 77))))
+                .hasMessageContaining("lease 77 has expired");
+
+        assertThat(store.contents()).containsExactly("/max=" + Long.MAX_VALUE, "/text=abc");
+        assertThat(store.log).hasSize(2);
+    }
+
+    @Test
+    void aRetryGetsTheFirstResultEvenFromTheNextLeader() {
+        var increment = store.txn(add("/n", 5));
+        var failed = store.txn(put("/x", "1", 0))
+                .addConditions(KeyCondition.newBuilder().setKey("/gate").setExists(true));
+        TxnResponse first = store.commit(increment);
+        assertThat(store.commit(failed).getSucceeded()).isFalse();
+        store.write("/gate", "open");
+
+        store.failOver();
+
+        assertThat(store.commit(increment)).isEqualTo(first);
+        assertThat(store.commit(failed).getSucceeded()).isFalse();
+        assertThat(store.contents()).containsExactly("/gate=open", "/n=5");
+    }
+
+    @Test
+    void requestIdsOfDifferentPrincipalsDoNotCollide() {
+        var increment = KvRequest.newBuilder().setTxn(store.txn(add("/n", 1)));
+
+        store.handle(increment);
+        store.handle(increment, new KvCaller("User:bob", false, key -> true, key -> true));
+
+        assertThat(store.contents()).containsExactly("/n=2");
+    }
+
+    @Test
+    void aRetryThatTheHistoryHasForgottenIsNotAppliedAgain() {
+        var increment = store.txn(add("/n", 1));
+        store.commit(increment);
+        IntStream.range(0, 100).forEach(i -> store.write("/other", "v"));
+
+        assertThat(store.handle(KvRequest.newBuilder().setTxn(increment)).getStale())
+                .isTrue();
+        assertThat(store.contents()).contains("/n=1");
+    }
+
+    @Test
+    void laterPagesShowTheRevisionOfTheFirst() {
+        List.of("/a", "/b", "/d").forEach(key -> store.write(key, "old"));
+        ListResponse first = store.list(ListRequest.newBuilder().setLimit(1));
+        store.commit(store.txn(delete("/b"), put("/c", "new", 0), put("/d", "new", 0)));
+        store.write("/d", "newer");
+
+        ListResponse rest =
+                store.list(ListRequest.newBuilder().setStartAfter("/a").setRevision(first.getRevision()));
+
+        assertThat(first.getMore()).isTrue();
+        assertThat(describe(rest)).containsExactly("/b=old", "/d=old");
+        assertThat(rest.getMore()).isFalse();
+    }
+
+    @Test
+    void aLeaderWithASmallHeapLoadsAllLeasesButGrantsFewer() {
+        var small = new KvFixture(new KvSettings(65_536, 16_384, 32 << 10));
+        store.grant(1_000);
+        store.grant(1_000);
+        long third = store.grant(9_000);
+        small.log.putAll(store.log);
+        small.failOver();
+
+        assertThat(small.keepAlive(third, ALICE).getTtlMs()).isEqualTo(9_000);
+        assertThatThrownBy(() -> small.grant(1_000)).hasMessageContaining("limit of 2 leases");
+        small.passMs(2_000);
+        assertThat(small.grant(1_000)).isGreaterThan(third);
+    }
+
+    @Test
+    void aFullStoreRejectsOnlyGrowth() {
+        store.write("/big", "x".repeat(60_000));
+
+        assertThatThrownBy(() -> store.write("/more", "x".repeat(6_000)))
+                .hasMessageContainingAll("STORE_FULL", "kv.max.bytes=65536");
+
+        store.write("/big", "y".repeat(60_000));
+        assertThat(store.commit(store.txn(put("/moved", "z".repeat(60_000), 0), delete("/big")))
+                        .getSucceeded())
+                .isTrue();
+    }
+
+    @Test
+    void aFullStoreGrantsLocksUntilTheirReserveIsUsedUp() {
+        store.write("/big", "x".repeat(65_200));
+        long lease = store.grant(1_000);
+
+        for (int i = 0; i < 4; i++) {
+            String name = "/l" + i;
+            assertThatCode(() -> assertThat(store.lock(name, lease, name, false).getHeld())
+                            .isTrue())
+                    .doesNotThrowAnyException();
+        }
+
+        assertThatThrownBy(() -> store.lock("/l4", lease, "r4", false)).hasMessageContainingAll("STORE_FULL", "4096");
+        assertThatThrownBy(() -> store.write("/more", "")).hasMessageContaining("STORE_FULL");
+    }
+
+    @Test
+    void aStoreFarAboveALoweredLimitGrantsLocks() {
+        store.write("/big", "x".repeat(60_000));
+        var small = new KvFixture(new KvSettings(16_384, 16_384, 1L << 30));
+        small.log.putAll(store.log);
+        small.failOver();
+
+        assertThat(small.lock("/l", small.grant(1_000), "r", false).getHeld()).isTrue();
+    }
+
+    @Test
+    void theRequestIdOfALockCannotBeUsedForAnother() {
+        long lease = store.grant(1_000);
+        store.lock("/a", lease, "r", false);
+
+        assertThatThrownBy(() -> store.lock("/b", lease, "r", false)).hasMessageContaining("request_id 'r'");
+    }
+
+    @Test
+    void aNewLeaderRestartsTheTimeToLiveAndExpiryDeletesAllKeysInOneRevision() {
+        long lease = store.grant(1_000);
+        store.commit(store.txn(put("/a", "1", lease), put("/b", "1", lease), put("/kept", "1", lease)));
+        store.write("/kept", "2");
+        store.passMs(999);
+        store.failOver();
+        store.passMs(999);
+        assertThat(store.contents()).hasSize(3);
+        int records = store.log.size();
+
+        store.passMs(1);
+
+        assertThat(store.contents()).containsExactly("/kept=2");
+        assertThat(store.log).hasSize(records + 1);
+        assertThatThrownBy(() -> store.keepAlive(lease, ALICE)).hasMessageContaining("LEASE_NOT_FOUND");
+    }
+
+    @Test
+    void onlyItsOwnerOrASuperUserUsesALease() {
+        long lease = store.grant(1_000);
+
+        assertThatThrownBy(() -> store.keepAlive(lease, new KvCaller("User:bob", false, key -> true, key -> true)))
+                .hasMessageContaining("another principal");
+        assertThat(store.keepAlive(lease, new KvCaller("User:root", true, key -> true, key -> true))
+                        .getTtlMs())
+                .isEqualTo(1_000);
+    }
+
+    @Test
+    void aRenewalNeedsTheRightsThatCreatedEachKeyAndADeniedOneExtendsNothing() {
+        long lease = store.grant(1_000);
+        var txn = store.txn(put("/key", "", lease), put("/seq-", "", lease));
+        txn.getOperationsBuilder(1).getPutBuilder().setSequential(true);
+        store.commit(txn);
+        store.lock("/l", lease, "r", false);
+        List<String> names = List.of("/key", "/seq-", "/l");
+        store.keepAlive(lease, new KvCaller("User:alice", false, key -> true, names::contains));
+        store.passMs(999);
+
+        for (String denied : names) {
+            var caller = new KvCaller("User:alice", false, key -> true, key -> !key.startsWith(denied));
+            assertThatThrownBy(() -> store.keepAlive(lease, caller)).hasMessageContaining("key '" + denied + "'");
+        }
+
+        store.passMs(1);
+        assertThat(store.contents()).isEmpty();
+    }
+
+    @Test
+    void aListingOfLocksSkipsOtherKeysAtEveryRevision() {
+        store.write("/a", "old");
+        long token = store.lock("/l", store.grant(1_000), "r", false).getToken();
+        var locks = ListRequest.newBuilder().setLocksOnly(true).setLimit(1);
+        ListResponse held = store.list(locks);
+        store.write("/a", "new");
+        store.unlock("/l", token);
+
+        assertThat(describe(held)).containsExactly(Keys.lockKey("/l", token) + "=");
+        assertThat(describe(store.list(locks))).isEmpty();
+        assertThat(store.list(locks.setRevision(token))).isEqualTo(held);
+    }
+
+    @Test
+    void aLockPassesOverWaitersThatGaveUpOrExpired() {
+        long[] leases = {store.grant(9_000), store.grant(1_000), store.grant(9_000), store.grant(9_000)};
+        List<LockPlace> places = IntStream.range(0, 4)
+                .mapToObj(i -> store.lock("/l", leases[i], "r" + i, false))
+                .toList();
+        assertThat(places).extracting(LockPlace::getHeld).containsExactly(true, false, false, false);
+        assertThat(store.lock("/l/sub", leases[3], "other", true).getHeld())
+                .as("another lock")
+                .isTrue();
+        store.passMs(1_000);
+        assertThat(store.lock("/l", leases[2], "r2", true).getEnded()).isTrue();
+
+        store.unlock("/l", places.get(0).getToken());
+
+        assertThat(store.woken).endsWith(Keys.lockKey("/l", places.get(3).getToken()));
+        assertThat(store.keepAlive(leases[3], ALICE).getLocksList())
+                .extracting(LockToken::getToken)
+                .contains(places.get(3).getToken());
+        assertThat(store.lock("/l", leases[0], "r0", false).getEnded())
+                .as("a delayed repetition")
+                .isTrue();
+    }
+
+    @Test
+    void aDelayedAttemptDoesNotJoinAfterItsRetryHasGivenUp() {
+        long token = store.lock("/l", store.grant(9_000), "holder", false).getToken();
+        long lease = store.grant(9_000);
+        assertThat(store.lock("/l", lease, "late", true).getEnded()).isTrue();
+        store.unlock("/l", token);
+
+        assertThat(store.lock("/l", lease, "late", false).getEnded()).isTrue();
+        assertThat(store.contents()).isEmpty();
+    }
+
+    @Test
+    void tokensRiseEvenIfTheLogIsLost() {
+        long before = store.lock("/l", store.grant(1_000), "r", false).getToken();
+
+        store.log.clear();
+        store.failOver();
+
+        assertThat(store.lock("/l", store.grant(1_000), "r", false).getToken()).isGreaterThan(before);
+    }
+
+    @Test
+    void theLogStaysBoundedAndEveryFailoverFindsTheSameStore() {
+        var random = new Random(1);
+        long lease = store.grant(1_000);
+        store.commit(store.txn(put("/first", "kept", lease)));
+        for (int i = 0; i < 5_000; i++) {
+            String key = "/k" + random.nextInt(80);
+            store.commit(store.txn(random.nextInt(4) == 0 ? delete(key) : put(key, "v" + i, 0)));
+            store.writeChunkIfDue();
+            if (random.nextInt(60) == 0) {
+                ListResponse before = store.list(ListRequest.newBuilder());
+                DescribeStoreResponse size = store.core.describe();
+                store.failOver();
+                assertThat(store.list(ListRequest.newBuilder())).isEqualTo(before);
+                assertThat(store.core.describe()).isEqualTo(size);
+            }
+            assertThat(store.log).hasSizeLessThan(400);
+        }
+        assertThat(store.log.firstKey()).isGreaterThan(4_000);
+        store.passMs(1_000);
+        assertThat(store.contents()).doesNotContain("/first=kept");
+    }
+}

@@ -1,0 +1,41 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.proto.internal.v1.FinishedShareOffsets;
+import io.flotilla.proto.internal.v1.ReadFinishedOffsets;
+import org.junit.jupiter.api.Test;
+
+class FinishedOffsetsReaderTest {
+    private final ShareFixture queue = new ShareFixture();
+
+    @Test
+    void onlyWrittenAcknowledgementsFinishRecords() {
+        queue.scanUnordered(4);
+        Acquisition lock = queue.acquire(3);
+        queue.commit();
+        queue.ack(lock, 0, LockAction.ACCEPT);
+        queue.ack(lock, 2, LockAction.ACCEPT);
+        assertThat(read(ShareFixture.GROUP, 0, 0).getEndOffset()).isZero();
+
+        queue.commit();
+
+        assertThat(read(ShareFixture.GROUP, 0, 0).getEndOffset()).isOne();
+        assertThat(read(ShareFixture.GROUP, 2, 0).getEndOffset()).isEqualTo(3);
+        assertThat(read(ShareFixture.GROUP, 0, 1).getEndOffset()).isEqualTo(4);
+        assertThat(read(ShareFixture.GROUP, 0, 1).getPages(0).getBits().toByteArray())
+                .containsExactly(0b1010);
+    }
+
+    @Test
+    void groupWithoutStateHasFinishedNothing() {
+        assertThat(read("unknown", 0, 1).getEndOffset()).isZero();
+    }
+
+    private FinishedShareOffsets read(String group, long from, int pagesMax) {
+        var request = ReadFinishedOffsets.newBuilder()
+                .setFrom(ShareGroups.position(ShareFixture.PARTITION, from))
+                .setMaxPages(pagesMax);
+        return queue.groups.readFinished(group, request.build()).value();
+    }
+}

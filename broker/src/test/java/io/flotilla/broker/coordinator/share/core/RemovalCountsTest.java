@@ -1,0 +1,53 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.proto.internal.v1.ShareProgress;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** A failover between the writes of a removal of 700 records, one per page, and of 5,000 unscanned offsets. */
+class RemovalCountsTest {
+    private static final long SCANNED_END = 700L * SharePages.OFFSETS;
+    private static final long END = SCANNED_END + 5_000;
+
+    @Test
+    void repeatedPurgeCountsEachRecordOnce() {
+        assertThat(interruptAndRepeat(partition -> partition.purge(END, 1)).getPurged())
+                .isEqualTo(5_700);
+    }
+
+    @Test
+    void retentionCountsEachRecordOnce() {
+        assertThat(interruptAndRepeat(partition -> partition.advanceLogStart(END))
+                        .getLost())
+                .isEqualTo(5_700);
+    }
+
+    private static ShareProgress interruptAndRepeat(Consumer<SharePartition> removal) {
+        var queue = new ShareFixture();
+        queue.partition.onScanned(
+                LongStream.range(0, 700)
+                        .mapToObj(page -> new ScannedRecord(page * SharePages.OFFSETS, 0, 0, 0, 0, 100))
+                        .toList(),
+                SCANNED_END,
+                1,
+                queue.now());
+        queue.commit();
+        removal.accept(queue.partition);
+        var writes = queue.partition.takeWrites();
+        assertThat(writes).hasSize(2);
+        queue.write(writes.get(0));
+
+        queue.failOver();
+        removal.accept(queue.partition);
+        queue.commit();
+        return queue.groups
+                .describe(ShareFixture.GROUP, queue.now())
+                .value()
+                .partitions()
+                .get(0)
+                .progress();
+    }
+}

@@ -1,0 +1,139 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.record.CoordinatorRecord;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ShareMembersTest {
+    private static final String GROUP = "workers";
+    private static final List<String> JOBS = List.of("jobs");
+    private static final int SESSION_MS = 45_000;
+
+    private final GroupQuota quota = GroupQuota.of(10, 1 << 20, 1 << 20);
+    private final List<CoordinatorRecord> log = new ArrayList<>();
+    private ShareGroups groups = load();
+    private Predicate<String> mayDescribe = topic -> true;
+    private long nowNanos;
+
+    @Test
+    void everyMemberIsAssignedAllPartitionsAndIsToldOnlyOfChanges() {
+        int epoch = heartbeat("a", 0, JOBS).value().epoch();
+
+        assertThat(partitions(heartbeat("b", 0, List.of("jobs", "absent")))).containsExactly(0, 1);
+        assertThat(heartbeat("a", epoch, null).value()).isEqualTo(new ShareHeartbeat.Result(epoch, null));
+        groups.topicsChanged(ShareFixture.image(3));
+        assertThat(partitions(heartbeat("a", epoch, null))).containsExactly(0, 1, 2);
+        assertThat(partitions(heartbeat("a", epoch, null)))
+                .as("after a lost response")
+                .containsExactly(0, 1, 2);
+        assertThat(heartbeat("a", 99, null).error().code()).isEqualTo(ErrorCode.FENCED_MEMBER_EPOCH);
+    }
+
+    @Test
+    void memberLosesATopicThatItMayNoLongerDescribe() {
+        int epoch = heartbeat("a", 0, JOBS).value().epoch();
+        mayDescribe = topic -> false;
+
+        assertThat(heartbeat("a", epoch, null).value().topics()).isEmpty();
+    }
+
+    @Test
+    void groupCannotBeResetOrDeletedUntilItsMembersHaveLeftOrExpired() {
+        heartbeat("a", 0, JOBS);
+        heartbeat("b", 0, JOBS);
+        heartbeat("b", ShareHeartbeat.LEAVE, null);
+
+        assertThat(groups.memberCount(GROUP)).isEqualTo(1);
+        assertThat(groups.delete(GROUP).error().code()).isEqualTo(ErrorCode.NON_EMPTY_GROUP);
+        assertThat(groups.reset(GROUP, Map.of(ShareFixture.PARTITION, 0L))
+                        .error()
+                        .code())
+                .isEqualTo(ErrorCode.NON_EMPTY_GROUP);
+
+        assertThat(groups.nextDeadlineNanos()).isEqualTo(TimeUnit.MILLISECONDS.toNanos(SESSION_MS));
+        groups.tick(new EventTime(groups.nextDeadlineNanos(), 0));
+        assertThat(heartbeat("a", 1, JOBS).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(groups.delete(GROUP).error()).isNull();
+        assertThat(quota.memberBytes().used()).isZero();
+    }
+
+    @Test
+    void newCoordinatorReadmitsMembersInTheirEpochsForALimitedTime() {
+        heartbeat("a", 0, JOBS);
+        int epoch = heartbeat("b", 0, JOBS).value().epoch();
+        groups.release();
+        assertThat(quota.memberBytes().used()).isZero();
+        groups = load();
+
+        assertThat(heartbeat("b", epoch, null).error().code()).isEqualTo(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+        assertThat(heartbeat("b", epoch, JOBS).value().epoch()).isEqualTo(epoch);
+        nowNanos += ShareMembers.READMIT_NANOS;
+        assertThat(heartbeat("a", 1, JOBS).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void expiredMemberIsToldToRejoinAfterTheCoordinatorHasEvictedItsGroup() {
+        assertThat(heartbeat("a", 1, null).error().code()).isEqualTo(ErrorCode.GROUP_ID_NOT_FOUND);
+        int epoch = heartbeat("a", 0, JOBS).value().epoch();
+        groups.tick(new EventTime(groups.nextDeadlineNanos(), 0));
+        quota.groups().add(quota.groups().limit() / 2);
+        log.clear(); // compaction leaves only the tombstone
+        log.addAll(groups.topicsChanged(ShareFixture.image(2)));
+
+        assertThat(heartbeat("a", epoch, null).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        groups.release();
+        groups = load();
+        assertThat(heartbeat("a", epoch, null).error().code()).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(groups.contains(GROUP)).isFalse();
+        assertThat(partitions(heartbeat("a", 0, JOBS))).containsExactly(0, 1);
+    }
+
+    @Test
+    void fullGroupRejectsOnlyNewMembers() {
+        IntStream.range(0, ShareMembers.MEMBERS_MAX).forEach(i -> heartbeat("m" + i, 0, JOBS));
+
+        assertThat(heartbeat("late", 0, JOBS).error().code()).isEqualTo(ErrorCode.GROUP_MAX_SIZE_REACHED);
+        assertThat(heartbeat("m0", 0, JOBS).error()).isNull();
+    }
+
+    @Test
+    void joinBeyondTheQuotaCreatesNoGroup() {
+        assertThat(heartbeat("a", 0, List.of("x".repeat(1 << 20))).error().code())
+                .isEqualTo(ErrorCode.POLICY_VIOLATION);
+        assertThat(groups.contains(GROUP)).isFalse();
+    }
+
+    private ShareGroups load() {
+        var loaded = new ShareGroups(quota, group -> false);
+        log.forEach(loaded::replay);
+        loaded.loaded(ShareFixture.image(2));
+        return loaded;
+    }
+
+    private ShareDecision<ShareHeartbeat.Result> heartbeat(String member, int epoch, List<String> topics) {
+        var decision = groups.heartbeat(
+                GROUP,
+                new ShareHeartbeat(member, epoch, null, topics, "client", "host"),
+                mayDescribe,
+                SESSION_MS,
+                new EventTime(nowNanos, 0));
+        log.addAll(decision.records());
+        return decision;
+    }
+
+    private static List<Integer> partitions(ShareDecision<ShareHeartbeat.Result> decision) {
+        return decision.value().topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .toList();
+    }
+}

@@ -1,0 +1,266 @@
+package io.flotilla.broker.replication.partition;
+
+import static io.flotilla.broker.replication.partition.PartitionFixture.EPOCH;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.replication.partition.context.PartitionStatus;
+import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
+import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
+import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
+import io.flotilla.broker.replication.partition.request.DigestParams;
+import io.flotilla.broker.replication.partition.request.DigestRange;
+import io.flotilla.broker.storage.truncation.EpochEnd;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.Durability;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchRewrite;
+import io.flotilla.model.record.BatchView;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** How a follower fetches, truncates and reports. */
+class FollowerReplicaTest {
+
+    @Test
+    void followerFetchesFromItsLogEndAfterEachResponse() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH);
+        assertThat(partition.lastFetch().logEnd()).isZero();
+        assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EpochEnd.NO_EPOCH);
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        assertThat(partition.log().logEnd()).isEqualTo(2);
+        assertThat(partition.sent.get(1).type())
+                .isEqualTo(new ReplicaRequestType.Fetch(2, 0, EPOCH, 0, 1 << 20, 16, 0));
+    }
+
+    @Test
+    void syncedFollowerReportsOnlyFsyncedOffsets() {
+        var partition = PartitionFixture.synced().holdingSyncs().follows(2, EPOCH);
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        assertThat(partition.lastFetch().reportedOffset()).isZero();
+        partition.syncsFinish();
+        assertThat(partition.lastSent().type()).isEqualTo(new ReplicaRequestType.Report(2));
+    }
+
+    @Test
+    void followerReportsItsLogEndWhenTheTopicBecomesReplicated() {
+        var partition = PartitionFixture.synced().holdingSyncs().follows(2, EPOCH);
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        partition.partition.configure(new PartitionTopicConfig(Durability.REPLICATED, 1_000));
+        assertThat(partition.settle().lastSent().type()).isEqualTo(new ReplicaRequestType.Report(2));
+    }
+
+    @Test
+    void replicatedFollowerReportsItsLogEnd() {
+        var partition = PartitionFixture.replicated().holdingSyncs().follows(2, EPOCH);
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 1, 2));
+        assertThat(partition.lastFetch().reportedOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void r1FollowerTruncatesAndRefetchesUntilTheLogsMatch() {
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 0, TestBatches.stored(0, 3, 1, 2));
+        partition.follows(3, 5).receives(3, 0, TestBatches.stored(2, 5, 3, 4));
+        partition.follows(2, EPOCH).diverges(2, 4, 3); // no local epoch 4: truncate to the end of epoch 3
+        assertThat(partition.log().logEnd()).isEqualTo(2);
+        assertThat(partition.lastFetch().lastEpoch()).isEqualTo(3);
+        partition.diverges(2, 3, 1);
+        assertThat(partition.log().logEnd()).isZero(); // the batch of two records is truncated as a whole
+        assertThat(partition.receives(2, 1, TestBatches.stored(0, 3, 9)).log().logEnd())
+                .isEqualTo(1);
+    }
+
+    @Test
+    void r1WithoutACommonEpochTheFollowerRestartsAtTheLeadersLogStart() {
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 0, TestBatches.stored(0, 3, 1, 2));
+        partition.follows(3, EPOCH).diverges(3, EpochEnd.NO_EPOCH, 0);
+        assertThat(partition.log().logEnd()).isZero();
+        assertThat(partition.lastFetch().lastEpoch()).isEqualTo(EpochEnd.NO_EPOCH);
+    }
+
+    @Test
+    void r9FollowerTruncatesBeforeItAdoptsTheWatermark() {
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 1, TestBatches.stored(0, 3, 1));
+        partition.receives(2, 1, TestBatches.stored(1, 3, 2));
+        partition.follows(3, EPOCH).receives(3, partition.lastSent(), 2, new EpochEnd(3, 1), ByteBuffer.allocate(0));
+        assertThat(partition.log().logEnd()).isEqualTo(1);
+        assertThat(partition.status().highWatermark()).isEqualTo(1); // not the leader's 2
+        partition.receives(3, 2, TestBatches.stored(1, EPOCH, 9));
+        assertThat(partition.status().highWatermark()).isEqualTo(2);
+        assertThat(partition.events).isEmpty();
+    }
+
+    @Test
+    void r10ResponsesFromAnEarlierSessionAreDiscarded() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH);
+        ReplicaRequest first = partition.lastSent();
+        partition.partition.onStreamOpened(2);
+        partition.settle().receives(2, first, 0, null, TestBatches.stored(0, EPOCH, 1));
+        assertThat(partition.log().logEnd()).isZero();
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH, 2));
+        assertThat(partition.log().logEnd()).isEqualTo(1);
+    }
+
+    @Test
+    void r10BatchesAboveTheFollowersEpochAreDiscarded() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH);
+        partition.receives(2, 0, TestBatches.stored(0, EPOCH + 1, 1));
+        assertThat(partition.log().logEnd()).isZero();
+        assertThat(partition.events).hasSize(1);
+        int sent = partition.sent.size();
+        assertThat(partition.after(100).sent).hasSizeGreaterThan(sent); // it fetches again
+    }
+
+    @Test
+    void r10FollowerRetriesAfterACorruptResponse() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH);
+        ByteBuffer corrupt = TestBatches.stored(0, EPOCH, 1);
+        corrupt.put(corrupt.limit() - 1, (byte) 99);
+        partition.receives(2, 0, corrupt);
+        assertThat(partition.log().logEnd()).isZero();
+        partition.after(100).receives(2, 1, TestBatches.stored(0, EPOCH, 1));
+        assertThat(partition.log().logEnd()).isEqualTo(1);
+    }
+
+    @Test
+    void r10ResponseFromAnotherBrokerIsDiscarded() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH);
+        partition.receives(3, 0, TestBatches.stored(0, EPOCH, 1));
+        assertThat(partition.log().logEnd()).isZero();
+    }
+
+    @Test
+    void r11TruncationRemovesTheEpochThatStartsAtTheNewLogEnd() {
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 0, TestBatches.stored(0, 3, 1));
+        partition.follows(3, 5).receives(3, 0, TestBatches.stored(1, 5, 2));
+        partition.follows(2, EPOCH).diverges(2, 3, 1);
+        assertThat(partition.log().endOffsetForEpoch(5)).isEqualTo(new EpochEnd(3, 1));
+        assertThat(partition.log().lastEpoch()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void followerRestoredFromAnOlderCopyRefetchesATransactionWhoseMarkerMayBeGone(boolean diskWasFull) {
+        ByteBuffer open = TestBatches.idempotent(7, 0, 2);
+        BatchPatch.transactional(BatchView.at(open, 0), true);
+        BatchPatch.assign(BatchView.at(open, 0), 1, EPOCH, 1_000);
+        var partition = PartitionFixture.synced().follows(2, EPOCH);
+        partition.receives(2, 2, TestBatches.together(TestBatches.stored(0, EPOCH, 1), open));
+
+        ByteBuffer filler = BatchRewrite.filler(BatchView.at(TestBatches.stored(2, EPOCH, 3), 0), 2);
+        BatchPatch.lastMarkerOffset(BatchView.at(filler, 0), 2);
+        if (diskWasFull) {
+            partition.storage.setCheckpointFull(true);
+            partition.receives(2, 9, filler.duplicate()).after(1_000);
+            assertThat(partition.events).containsExactly("full");
+            partition.storage.setCheckpointFull(false);
+        }
+
+        partition.receives(2, 9, filler);
+        assertThat(partition.lastFetch().logEnd()).isEqualTo(1);
+        assertThat(partition.log().producers().openTransactions()).isEmpty();
+
+        partition.receives(2, 9, TestBatches.stored(1, EPOCH, 2, 3));
+        assertThat(partition.lastFetch().logEnd()).isEqualTo(3);
+    }
+
+    /** If it is elected uncleanly, it writes new transactions at the offsets that it lacks or has truncated. */
+    @Test
+    void followerKeepsTheMarkersAboveItsOwnLog() {
+        var partition = PartitionFixture.synced().follows(2, 3);
+        partition.receivesWithoutMarkers(
+                2, 9, TestBatches.together(TestBatches.stored(0, 3, 1), TestBatches.stored(1, 3, 2)));
+        assertThat(partition.log().compaction().markerCleanupOffset()).isEqualTo(2);
+
+        partition.follows(3, EPOCH).diverges(3, 3, 1);
+        assertThat(partition.log().compaction().markerCleanupOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void truncationOfCommittedRecordsIsReported() {
+        var partition = PartitionFixture.synced().follows(2, 3).receives(2, 1, TestBatches.stored(0, 3, 1));
+        partition.follows(3, EPOCH).diverges(3, EpochEnd.NO_EPOCH, 0);
+        assertThat(partition.events).containsExactly("committed truncated at 0 below 1");
+    }
+
+    @Test
+    void recordsFromBeforeAMetadataRecoveryAreNotTruncatedEvenBelowNewerOnes() {
+        var partition = followerAcrossARecovery().diverges(3, 3, 1);
+
+        assertThat(partition.log().logEnd()).isEqualTo(3);
+        assertThat(partition.log().corruption()).isNotNull();
+    }
+
+    @Test
+    void recordsFromAfterAMetadataRecoveryAreTruncated() {
+        var partition = followerAcrossARecovery().diverges(3, 3, 2);
+
+        assertThat(partition.log().logEnd()).isEqualTo(2);
+        assertThat(partition.log().corruption()).isNull();
+    }
+
+    /** Offsets 0 and 1 are from before the recovery, offset 2 from after it. */
+    private static PartitionFixture followerAcrossARecovery() {
+        int recovered = MetadataImage.EPOCHS_PER_RECOVERY + 3;
+        return PartitionFixture.synced()
+                .follows(2, 3)
+                .receives(2, 0, TestBatches.stored(0, 3, 1))
+                .receives(2, 0, TestBatches.stored(1, 3, 2))
+                .follows(2, recovered)
+                .receives(2, 0, TestBatches.stored(2, recovered, 3))
+                .follows(3, recovered + 1);
+    }
+
+    @Test
+    void olderMetadataIsIgnored() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH).follows(3, EPOCH - 1);
+        assertThat(partition.status().leaderId()).isEqualTo(2);
+        assertThat(partition.leadsIn(EPOCH - 1, 1, 2).status().role()).isEqualTo(PartitionStatus.Role.FOLLOWER);
+    }
+
+    @Test
+    void restartedFollowerDoesNotFollowMetadataOlderThanItsLog() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 0, TestBatches.stored(0, EPOCH, 1));
+        var restarted = PartitionFixture.restartedFrom(partition).follows(3, EPOCH - 1);
+        assertThat(restarted.status().role()).isEqualTo(PartitionStatus.Role.IDLE); // its log has a newer epoch
+        assertThat(restarted.leadsIn(EPOCH - 1, 1, 2).status().role()).isEqualTo(PartitionStatus.Role.IDLE);
+        assertThat(restarted.follows(2, EPOCH).lastFetch().logEnd()).isEqualTo(1);
+    }
+
+    @Test
+    void followerSendsStopToItsOldLeader() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH).leadsIn(EPOCH + 1, 1, 2);
+        assertThat(partition.lastSent().type()).isEqualTo(new ReplicaRequestType.Stop());
+        assertThat(partition.lastSent().leaderEpoch()).isEqualTo(EPOCH);
+    }
+
+    @Test
+    void followerReturnsItsDigestRange() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 1, TestBatches.stored(0, EPOCH, 1));
+        var callback = new RecordingCallback<DigestRange>();
+        partition.partition.digestRange(new DigestParams(-1, -1, -1), callback);
+        partition.settle();
+        assertThat(callback.get().startOffset()).isZero();
+        assertThat(callback.get().endOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void digestRangeCoversOnlyCommittedRecordsAndChecksTheEpoch() {
+        var partition = PartitionFixture.synced().follows(2, EPOCH).receives(2, 1, TestBatches.stored(0, EPOCH, 1));
+        assertThat(digestOf(partition, 0, 9, EPOCH).get().endOffset()).isEqualTo(1);
+        var beyond = digestOf(partition, 5, 9, EPOCH).get();
+        assertThat(beyond.endOffset()).isEqualTo(beyond.startOffset());
+        assertThat(digestOf(partition, 0, 1, EPOCH - 1).code()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
+        assertThat(digestOf(partition, 0, 1, EPOCH + 1).code()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
+    }
+
+    private static RecordingCallback<DigestRange> digestOf(
+            PartitionFixture partition, long start, long end, int epoch) {
+        var callback = new RecordingCallback<DigestRange>();
+        partition.partition.digestRange(new DigestParams(start, end, epoch), callback);
+        partition.settle();
+        return callback;
+    }
+}

@@ -1,0 +1,326 @@
+package io.flotilla.broker.replication.partition;
+
+import static io.flotilla.broker.membership.metadata.Cluster.ORDERS_0;
+import static io.flotilla.broker.replication.partition.PartitionFixture.EPOCH;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.broker.coordinator.share.AcquireResult;
+import io.flotilla.broker.coordinator.share.DeadLetterSink;
+import io.flotilla.broker.coordinator.share.Redrives;
+import io.flotilla.broker.coordinator.share.SharePartitionManager;
+import io.flotilla.broker.coordinator.share.SharePorts;
+import io.flotilla.broker.coordinator.share.ShareQuota;
+import io.flotilla.broker.coordinator.share.core.AcquireParams;
+import io.flotilla.broker.coordinator.share.core.Acquisition;
+import io.flotilla.broker.coordinator.share.core.LockAck;
+import io.flotilla.broker.coordinator.share.core.LockAction;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.loop.SimulatedLoop;
+import io.flotilla.broker.membership.metadata.Cluster;
+import io.flotilla.broker.replication.partition.request.Acks;
+import io.flotilla.broker.storage.TransactionalBatches;
+import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.proto.internal.v1.DeadLetterSource;
+import io.flotilla.proto.internal.v1.PurgeRecords;
+import io.flotilla.proto.internal.v1.ReopenRecords;
+import io.flotilla.proto.internal.v1.ReopenedRecords;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** A leader's side of a share group. The test decides when the coordinator and the dead-letter topic respond. */
+class LeaderQueueTest {
+    private static final String GROUP = "workers";
+    private static final int LOCK_MS = 20_000;
+
+    private final PartitionFixture leader = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+    private final SimulatedLoop loop = new SimulatedLoop();
+    private final ShareGroups groups = new ShareGroups(GroupQuota.unlimited(), group -> false);
+    private final CompletableFuture<Void> deadLetterAck = new CompletableFuture<>();
+    private final List<DeadLetterSink.Entry> deadLetters = new ArrayList<>();
+    private long refusedOffset = -1;
+    private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
+    private MetadataImage image = Cluster.change(Cluster.threeBrokers(), Cluster.orders(Cluster.led(1, EPOCH, 0)))
+            .after()
+            .withFeatureLevel(FeatureRange.SHARE_GROUPS);
+    private final SharePartitionManager queues = new SharePartitionManager(
+            new SharePorts(
+                    1,
+                    loop,
+                    () -> image,
+                    id -> Optional.of(leader.partition),
+                    new LogReaders(Runnable::run, loop),
+                    this::coordinate,
+                    (group, topic, entries) -> writeDeadLetters(entries),
+                    new ShareQuota(1 << 20)),
+            List.of(loop));
+
+    LeaderQueueTest() {
+        groups.loaded(image);
+    }
+
+    @Test
+    void acceptIsConfirmedOnlyOnceItIsCommitted() {
+        produce();
+        Acquisition lock = locked(receive());
+        commit = new CompletableFuture<>();
+
+        var accepted = acknowledge(lock, LockAction.ACCEPT);
+        assertThat(accepted).isNotDone();
+
+        commit.complete(null);
+        assertThat(settled(accepted)).isCompletedWithValue(Optional.empty());
+    }
+
+    @Test
+    void deferrableAcceptIsStoredWithTheNextUrgentChangeOrAfterTheLinger() {
+        for (Runnable trigger :
+                List.<Runnable>of(() -> assertThat(startOffset()).isDone(), () -> loop.pass(50))) {
+            produce();
+            Acquisition lock = locked(receive());
+            var ack = new LockAck(lock.records().get(0).offset(), lock.lockId(), LockAction.ACCEPT);
+
+            var accepted = queues.update(GROUP, ORDERS_0, true, (state, now) -> state.acknowledge(ack, now));
+            assertThat(settled(accepted)).isNotDone();
+
+            trigger.run();
+            assertThat(settled(accepted)).isCompletedWithValue(Optional.empty());
+        }
+    }
+
+    @Test
+    void orderedRecordIsDeliveredOnlyOnceItsLockIsCommitted() {
+        configure("share.ordering", "key");
+        produce();
+        commit = new CompletableFuture<>();
+
+        var received = receive();
+        assertThat(received).isNotDone();
+
+        commit.complete(null);
+        assertThat(locked(received).records()).hasSize(1);
+    }
+
+    @Test
+    void rejectedRecordIsFinishedOnlyOnceItsDeadLetterIsAcknowledged() {
+        configure("errors.deadletterqueue.topic.name", "failed");
+        produce();
+
+        assertThat(acknowledge(locked(receive()), LockAction.REJECT)).isCompletedWithValue(Optional.empty());
+        assertThat(startOffset()).isCompletedWithValue(0L);
+
+        deadLetterAck.complete(null);
+        assertThat(startOffset()).isCompletedWithValue(1L);
+    }
+
+    @Test
+    void refusedDeadLetterStaysAndIsSentAgainOnlyAfterAConfigChange() {
+        refusedOffset = 0;
+        rejectOne();
+        rejectOne();
+        loop.pass(3_000);
+        assertThat(startOffset()).isCompletedWithValue(0L);
+        assertThat(deadLetters).extracting(entry -> entry.letter().offset()).containsExactly(0L, 1L);
+
+        refusedOffset = -1;
+        configure("errors.deadletterqueue.topic.name", "larger");
+        loop.pass(3_000);
+        assertThat(startOffset()).isCompletedWithValue(2L);
+    }
+
+    @Test
+    void redriveReopensOnlyTheRecordThatTheDeadLetterWasMadeOf() {
+        rejectOne();
+        String id = deadLetters.get(0).sourceId();
+
+        for (var other : List.of(
+                source().setSourceId(id.replace(":" + EPOCH + ":", ":" + (EPOCH - 1) + ":")),
+                source().setSourceId(id).setOffset(1),
+                source().setFailedMs(-1),
+                source().setValueHash(7))) {
+            assertThat(reopen(other).getGoneLettersList()).as("%s", other).hasSize(1);
+        }
+        assertThat(startOffset()).isCompletedWithValue(1L);
+        assertThat(reopen(source().setSourceId(id)).getCount()).isOne();
+        assertThat(startOffset()).isCompletedWithValue(0L);
+    }
+
+    @Test
+    void redriveSkipsARecordThatWasAcceptedAfterAReset() {
+        image = image.withFeatureLevel(FeatureRange.QUEUES);
+        groups.loaded(image);
+        rejectOne();
+        rejectOne();
+        groups.reset(GROUP, Map.of(ORDERS_0, 1L));
+        queues.unload(GROUP);
+        assertThat(acknowledge(locked(receive()), LockAction.ACCEPT)).isDone();
+
+        var source = source().setBaseEpoch(deadLetters.get(0).groupEpoch());
+        assertThat(reopen(source.setOffset(1)).getCount()).isZero();
+        assertThat(reopen(source.setOffset(0)).getCount()).isOne();
+    }
+
+    @Test
+    void expiredLockWakesAWaitingWorker() {
+        produce();
+        locked(receive());
+        var waiting = receive();
+        assertThat(waiting).isNotDone();
+
+        loop.pass(LOCK_MS + 5_000);
+
+        assertThat(locked(waiting).records()).hasSize(1);
+    }
+
+    @Test
+    void abortedRecordIsNotDelivered() {
+        configure("share.isolation.level", "read_committed");
+        leader.produceTransactional(TransactionalBatches.data(5, 0, 0, "k=aborted"));
+        leader.transactions.enlists.remove().callback().onResult(1L);
+        leader.settle().writeMarker(TransactionalBatches.marker(5, 0, false));
+        produce();
+
+        assertThat(locked(receive()).records())
+                .extracting(Acquisition.Delivery::offset)
+                .containsExactly(2L);
+    }
+
+    @Test
+    void purgeCountsNoMarkerOrAbortedRecordAndSparesLaterRecords() {
+        image = image.withFeatureLevel(FeatureRange.QUEUES);
+        produce();
+        leader.produceTransactional(TransactionalBatches.data(5, 0, 0, "k=aborted"));
+        leader.transactions.enlists.remove().callback().onResult(1L);
+        leader.settle().writeMarker(TransactionalBatches.marker(5, 0, false));
+        produce();
+        produce();
+        var request = PurgeRecords.newBuilder()
+                .setPartition(ShareGroups.message(ORDERS_0))
+                .setEndOffset(4)
+                .build();
+
+        assertThat(settled(queues.purge(GROUP, request))).isCompletedWithValueMatching(done -> done.getCount() == 2);
+        queues.unload(GROUP);
+        assertThat(settled(queues.purge(GROUP, request))).isCompletedWithValueMatching(done -> done.getCount() == 0);
+
+        var stored = settled(queues.update(
+                        GROUP, ORDERS_0, (state, now) -> state.loadedHead().getProgress()))
+                .join();
+        assertThat(stored.getPurged()).isEqualTo(2);
+        assertThat(stored.getLost()).isZero();
+        assertThat(locked(receive()).records())
+                .extracting(Acquisition.Delivery::offset)
+                .containsExactly(4L);
+    }
+
+    @Test
+    void purgeWithoutTimeToScanCountsOffsets() {
+        image = image.withFeatureLevel(FeatureRange.QUEUES);
+        produce();
+        produce();
+        var purged = queues.purge(
+                GROUP,
+                PurgeRecords.newBuilder()
+                        .setPartition(ShareGroups.message(ORDERS_0))
+                        .build());
+        loop.run();
+        loop.pass(3_000); // the load waits for the partition's loop
+        assertThat(purged).isNotDone();
+
+        assertThat(settled(purged)).isCompletedWithValueMatching(done -> done.getCount() == 2);
+        assertThat(startOffset()).isCompletedWithValue(2L);
+    }
+
+    private void rejectOne() {
+        if (deadLetterAck.complete(null)) {
+            configure("errors.deadletterqueue.topic.name", "failed");
+        }
+        produce();
+        assertThat(acknowledge(locked(receive()), LockAction.REJECT)).isDone();
+    }
+
+    private CompletableFuture<Void> writeDeadLetters(List<DeadLetterSink.Entry> entries) {
+        deadLetters.addAll(entries);
+        entries.stream()
+                .filter(entry -> entry.letter().offset() == refusedOffset)
+                .forEach(entry -> entry.onFailure().accept(new DeadLetterSink.Failure("too large", true)));
+        return deadLetterAck;
+    }
+
+    private static DeadLetterSource.Builder source() {
+        return DeadLetterSource.newBuilder();
+    }
+
+    private ReopenedRecords reopen(DeadLetterSource.Builder source) {
+        var request = ReopenRecords.newBuilder()
+                .setPartition(ShareGroups.message(ORDERS_0))
+                .addOffsets(source.getOffset())
+                .addSources(source);
+        var result = settled(Redrives.reopen(queues, GROUP, request.build()));
+        assertThat(result).isDone();
+        return result.join();
+    }
+
+    private void configure(String name, String value) {
+        image = Cluster.change(image, new MetadataRecord.GroupConfigsSet(GROUP, Map.of(name, value)))
+                .after();
+    }
+
+    private void produce() {
+        byte[] key = {1};
+        leader.produce(
+                        Acks.ALL,
+                        new RecordBatchBuilder(Codec.NONE, 0).add(0, key, key).build())
+                .get();
+    }
+
+    private CompletableFuture<AcquireResult> receive() {
+        var params = new AcquireParams(null, 10, 1 << 20, LOCK_MS, false);
+        return settled(queues.acquire(GROUP, List.of(ORDERS_0), params, 2 * LOCK_MS));
+    }
+
+    private Acquisition locked(CompletableFuture<AcquireResult> received) {
+        assertThat(settled(received)).isDone();
+        assertThat(received.join().errors()).isEmpty();
+        return received.join().locked().acquisition();
+    }
+
+    private CompletableFuture<Optional<FlotillaError>> acknowledge(Acquisition lock, LockAction action) {
+        var ack = new LockAck(lock.records().get(0).offset(), lock.lockId(), action);
+        return settled(queues.update(GROUP, ORDERS_0, (state, now) -> state.acknowledge(ack, now)));
+    }
+
+    private CompletableFuture<Long> startOffset() {
+        return settled(queues.update(GROUP, ORDERS_0, (state, now) -> state.startOffset()));
+    }
+
+    private CompletableFuture<ShareResponse> coordinate(ShareRequest.Builder request) {
+        var response = ShareResponse.newBuilder();
+        if (request.hasLoad()) {
+            response.setLoaded(groups.load(GROUP, request.getLoad()).value());
+            return CompletableFuture.completedFuture(response.build());
+        }
+        response.setWritten(groups.write(GROUP, request.getWrite()).value());
+        return commit.thenApply(committed -> response.build());
+    }
+
+    /** Runs the share group's loop and the partition's until both are idle. */
+    private <T> CompletableFuture<T> settled(CompletableFuture<T> response) {
+        do {
+            loop.run();
+        } while (leader.loop.runOne() > 0);
+        return response;
+    }
+}

@@ -1,0 +1,52 @@
+package io.flotilla.broker.request.security;
+
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.delta.Replay;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** The metadata, the time and the audit log of a broker, as a test sets them. */
+final class TestNode implements Clock {
+    static final String HOST = "192.0.2.1";
+    static final CallContext ALICE = caller("alice", "app", HOST);
+    static final long SECOND_NANOS = 1_000_000_000L;
+
+    final List<String> audited = new ArrayList<>();
+    final AuditLog audit = new AuditLog(audited::add, this);
+    boolean ready = true;
+    long nowNanos;
+    private MetadataImage image = MetadataImage.EMPTY;
+
+    static CallContext caller(String user, String clientId, String host) {
+        return new CallContext(Acl.USER + user, clientId, host, "client", Long.MAX_VALUE, "");
+    }
+
+    void apply(MetadataRecord change) {
+        image = Replay.one(image, change);
+    }
+
+    Optional<MetadataImage> metadata() {
+        return ready ? Optional.of(image) : Optional.empty();
+    }
+
+    Authorizer authorizer(boolean allowsWithoutAcls) {
+        return new Authorizer(
+                new Authorizer.Settings(true, Set.of("User:admin"), allowsWithoutAcls), this::metadata, audit);
+    }
+
+    @Override
+    public long nanos() {
+        return nowNanos;
+    }
+
+    @Override
+    public long wallMs() {
+        return nowNanos / 1_000_000;
+    }
+}

@@ -1,0 +1,111 @@
+package io.flotilla.broker.storage.cleaner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.storage.Batches;
+import io.flotilla.broker.storage.CompactionRules;
+import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.LogOnDisk;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.RetentionPolicy;
+import io.flotilla.broker.storage.directory.DirectorySettings;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.producer.ProducerLimits;
+import io.flotilla.model.id.DirectoryId;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.CleanupPolicy;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.time.Clock;
+import io.flotilla.sim.disk.SimulatedDisk;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** A tombstone stays for delete.retention.ms from its first cleaning, whatever an untrusted clock shows. */
+class TombstoneExpiryTest implements Clock {
+    private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
+    private static final long RETENTION_MS = 10_000;
+
+    private final PartitionLog log;
+    private final LogCleaner cleaner;
+    private long wallMs = 1_000;
+    private long expiryMs = 1_000;
+
+    TombstoneExpiryTest() {
+        var config = new LogConfig(
+                1,
+                4096,
+                ProducerLimits.DEFAULT,
+                Long.MAX_VALUE,
+                RetentionPolicy.DEFAULT,
+                new CompactionRules(new CleanupPolicy(false, true), 0, 0, Long.MAX_VALUE, RETENTION_MS));
+        var directory = LogDirectory.open(
+                new SimulatedDisk("/data"),
+                new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, 7)), config),
+                Runnable::run,
+                failure -> {});
+        directory.create(Map.of(ID, "orders"));
+        log = directory.openLog(ID);
+        cleaner = new LogCleaner(List.of(directory), 1 << 20, CleanerThrottler.UNLIMITED, this);
+        log.appendAsLeader(
+                new RecordBatchBuilder(Codec.NONE, 0)
+                        .add(1_000, new byte[] {0}, null)
+                        .build(),
+                0,
+                1_000);
+    }
+
+    @Override
+    public long nanos() {
+        return 0;
+    }
+
+    @Override
+    public long wallMs() {
+        return wallMs;
+    }
+
+    @Override
+    public long expiryMs() {
+        return expiryMs;
+    }
+
+    @Test
+    void aClockJumpRemovesNoTombstone() {
+        assertThat(tombstoneSurvivesCleaning()).isTrue();
+
+        wallMs += RETENTION_MS;
+        assertThat(tombstoneSurvivesCleaning()).isTrue();
+
+        expiryMs = wallMs;
+        assertThat(tombstoneSurvivesCleaning()).isFalse();
+    }
+
+    @Test
+    void aTombstoneFirstCleanedWhileExpiryIsPausedGetsItsWholeRetention() {
+        wallMs += 5 * RETENTION_MS;
+        assertThat(tombstoneSurvivesCleaning()).isTrue();
+
+        expiryMs = wallMs;
+
+        assertThat(tombstoneSurvivesCleaning()).isTrue();
+    }
+
+    private boolean tombstoneSurvivesCleaning() {
+        byte[] other = {1};
+        log.appendAsLeader(
+                new RecordBatchBuilder(Codec.NONE, 0).add(1_000, other, other).build(), 0, 1_000);
+        var flush = log.beginSync();
+        flush.run();
+        log.completeSync(flush);
+        log.updateHighWatermark(log.durableEnd());
+        assertThat(cleaner.cleanDirtyLogs()).isEqualTo(1);
+        log.installCleanedSegments();
+        return Batches.view(LogOnDisk.content(log.view(), 0, Integer.MAX_VALUE).get(0))
+                        .recordCount()
+                == 1;
+    }
+}
