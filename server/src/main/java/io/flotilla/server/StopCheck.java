@@ -1,10 +1,10 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.membership.registration.CallFailure;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ControllerServiceDescribeQuorumRequest;
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
@@ -105,7 +105,7 @@ final class StopCheck {
                         .describeQuorum(ControllerServiceDescribeQuorumRequest.getDefaultInstance())
                         .getResponse());
             } catch (StatusRuntimeException e) {
-                CallFailure.error(e)
+                StatusErrors.ofFailure(e)
                         .leader()
                         .map(LeaderHint::endpoint)
                         .filter(hint -> !hint.isEmpty())

@@ -7,7 +7,6 @@ import com.google.common.collect.Streams;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.group.PartitionLagClient;
 import io.flotilla.broker.request.api.share.ShareAdminApi;
@@ -291,7 +290,7 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
     }
 
     static FlotillaError cause(Throwable failure) {
-        return StatusErrors.ofFailure(CallbackFuture.cause(failure));
+        return StatusErrors.ofFailure(failure);
     }
 
     static void throwIfSet(io.flotilla.proto.v1.Error error) {

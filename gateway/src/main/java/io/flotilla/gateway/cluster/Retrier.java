@@ -1,7 +1,6 @@
 package io.flotilla.gateway.cluster;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -72,7 +71,7 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
                 result.complete(response);
                 return;
             }
-            FlotillaError error = StatusErrors.ofFailure(CallbackFuture.cause(failure));
+            FlotillaError error = StatusErrors.ofFailure(failure);
             inDoubt |= error.outcome() == Outcome.UNKNOWN;
             if (!error.code().mayPass() || cancelled.getAsBoolean()) {
                 fail(error.code(), error.message());

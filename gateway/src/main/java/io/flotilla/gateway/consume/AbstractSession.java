@@ -1,7 +1,6 @@
 package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.network.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
@@ -12,6 +11,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.wire.StatusErrors;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
@@ -129,7 +129,7 @@ abstract class AbstractSession<R> implements StreamSession {
                         caller.until(context.clock().nanos() + Limits.TIMEOUT_NANOS))
                 .whenComplete((topic, failure) -> execute(() -> {
                     if (failure != null) {
-                        Throwable cause = CallbackFuture.cause(failure);
+                        Throwable cause = StatusErrors.unwrap(failure);
                         throw cause instanceof FlotillaException known ? known : new IllegalStateException(cause);
                     }
                     requiredTopics.put(name, topic.id());

@@ -2,7 +2,6 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.queue.LeaderRanking;
 import io.flotilla.gateway.queue.QueueApi;
@@ -162,7 +161,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             inFlightBytes -= bytes;
             sink.memory().release(bytes);
             if (error != null) {
-                throw StatusErrors.ofFailure(CallbackFuture.cause(error)).exception();
+                throw StatusErrors.ofFailure(error).exception();
             }
             unreadConfirmations++;
             send(ReceiveStreamResponse.newBuilder()
@@ -257,7 +256,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 if (error == null) {
                     onReceived(response.getRecordsList());
                 } else if (!ending) {
-                    onReceiveFailed(StatusErrors.ofFailure(CallbackFuture.cause(error)));
+                    onReceiveFailed(StatusErrors.ofFailure(error));
                 }
             }));
         }

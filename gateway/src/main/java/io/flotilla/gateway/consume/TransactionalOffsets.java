@@ -1,6 +1,5 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.client.internal.group.GroupPartition;
 import io.flotilla.gateway.consume.Delivery.Range;
 import io.flotilla.model.error.ErrorCode;
@@ -59,7 +58,7 @@ record TransactionalOffsets(AbstractSession<?> session, String group, String mem
                     for (Map.Entry<GroupPartition, PartitionPosition> entry : partitions.entrySet()) {
                         OffsetToCommit sent = request.getOffsets(index);
                         if (failure != null) {
-                            errors.put(entry.getKey(), StatusErrors.ofFailure(CallbackFuture.cause(failure)));
+                            errors.put(entry.getKey(), StatusErrors.ofFailure(failure));
                         } else if (response.getResults(index).hasError()) {
                             errors.put(
                                     entry.getKey(),

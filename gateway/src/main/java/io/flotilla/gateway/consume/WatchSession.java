@@ -3,7 +3,6 @@ package io.flotilla.gateway.consume;
 import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.network.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.kv.KvApi;
@@ -134,8 +133,7 @@ final class WatchSession extends AbstractSession<WatchKeysResponse> {
                 .whenComplete((value, failure) -> execute(() -> {
                     reading = false;
                     if (failure != null) {
-                        throw StatusErrors.ofFailure(CallbackFuture.cause(failure))
-                                .exception();
+                        throw StatusErrors.ofFailure(failure).exception();
                     }
                     onResponse.accept(part.apply(value));
                 }))

@@ -4,7 +4,6 @@ import com.google.common.base.Suppliers;
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.kv.KvRouter;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.security.Authorizer;
@@ -176,7 +175,7 @@ public final class KvApi {
                     .handle((response, failure) -> failure == null
                             ? TxnResult.newBuilder().setResponse(response).build()
                             : TxnResult.newBuilder()
-                                    .setError(Errors.toMessage(StatusErrors.ofFailure(CallbackFuture.cause(failure))))
+                                    .setError(Errors.toMessage(StatusErrors.ofFailure(failure)))
                                     .build()));
         }
         return CompletableFutures.allAsList(results)

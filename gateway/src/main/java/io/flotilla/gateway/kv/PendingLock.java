@@ -1,9 +1,9 @@
 package io.flotilla.gateway.kv;
 
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvResponse;
@@ -70,7 +70,7 @@ final class PendingLock {
         if (result.isDone()) { // this poll may have joined the queue after the cancellation
             leave();
         } else if (failure != null) {
-            result.completeExceptionally(CallbackFuture.cause(failure));
+            result.completeExceptionally(StatusErrors.unwrap(failure));
         } else if (response.getLock().getHeld()) {
             result.complete(LockResponse.newBuilder()
                     .setLock(LockToken.newBuilder()

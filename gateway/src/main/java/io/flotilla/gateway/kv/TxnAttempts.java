@@ -1,6 +1,5 @@
 package io.flotilla.gateway.kv;
 
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.kv.KvRouter;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -42,10 +41,7 @@ final class TxnAttempts {
     private CompletableFuture<KvResponse> send() {
         return router.call(KvRequest.newBuilder().setTxn(request), caller)
                 .whenComplete((response, failure) -> {
-                    if (failure != null
-                            && StatusErrors.ofFailure(CallbackFuture.cause(failure))
-                                            .outcome()
-                                    == Outcome.UNKNOWN) {
+                    if (failure != null && StatusErrors.ofFailure(failure).outcome() == Outcome.UNKNOWN) {
                         revisionFixed = true;
                     }
                 })

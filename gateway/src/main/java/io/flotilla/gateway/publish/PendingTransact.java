@@ -3,7 +3,6 @@ package io.flotilla.gateway.publish;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.transaction.TransactAttempts;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
@@ -111,7 +110,7 @@ public final class PendingTransact {
                     if (failure == null) {
                         response.complete(result);
                     } else {
-                        FlotillaError error = StatusErrors.ofFailure(CallbackFuture.cause(failure));
+                        FlotillaError error = StatusErrors.ofFailure(failure);
                         Outcome outcome = committing ? error.outcome() : Outcome.NOT_APPLIED;
                         response.completeExceptionally(new FlotillaError(
                                         error.code(), error.message(), outcome, Optional.empty(), error.retryAfterMs())

@@ -4,7 +4,6 @@ import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.share.ShareRouter;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
@@ -404,7 +403,7 @@ final class PendingReceive {
                 loop.execute(() -> run(
                         failure == null
                                 ? () -> onResult.accept(value)
-                                : () -> onFailure.accept(StatusErrors.ofFailure(CallbackFuture.cause(failure)))));
+                                : () -> onFailure.accept(StatusErrors.ofFailure(failure))));
             }
         });
     }

@@ -5,7 +5,6 @@ import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.share.ShareRouter;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.security.Authorizer;
@@ -193,8 +192,7 @@ public final class QueueApi {
         List<CompletableFuture<Batch>> sent = new ArrayList<>();
         batches.values()
                 .forEach(batch -> sent.add(send(group, batch, retrier, caller).handle((response, failure) -> {
-                    AcknowledgeResult shared =
-                            failure == null ? null : failed(StatusErrors.ofFailure(CallbackFuture.cause(failure)));
+                    AcknowledgeResult shared = failure == null ? null : failed(StatusErrors.ofFailure(failure));
                     for (int i = 0; i < batch.indexes.size(); i++) {
                         results[batch.indexes.get(i)] = shared == null ? response.getResults(i) : shared;
                     }

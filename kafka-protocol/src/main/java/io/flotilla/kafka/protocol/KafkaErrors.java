@@ -5,6 +5,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.wire.StatusErrors;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
@@ -136,7 +137,7 @@ public final class KafkaErrors {
 
     /** Unwraps the FlotillaError that failed a future. Any other exception is a bug, and is rethrown. */
     public static FlotillaError of(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = StatusErrors.unwrap(failure);
         if (cause instanceof FlotillaException known) {
             return known.error();
         }

@@ -16,6 +16,7 @@ import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.wire.StatusErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
@@ -29,12 +30,10 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.EnumSet;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -456,9 +455,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
     }
 
     private void logFailure(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException
-                ? Objects.requireNonNullElse(failure.getCause(), failure)
-                : failure;
+        Throwable cause = StatusErrors.unwrap(failure);
         if (cause instanceof InvalidFrameException || cause instanceof FlotillaException) {
             warnClosing(String.valueOf(cause.getMessage()));
         } else if (!(cause instanceof RejectedExecutionException)) { // the broker is shutting down

@@ -86,7 +86,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                         .build());
         active.findDuplicate(request).whenComplete((duplicate, failure) -> {
             if (failure != null) {
-                refuse.accept(CallFailures.error(failure));
+                refuse.accept(StatusErrors.ofFailure(failure));
             } else if (duplicate.isPresent()) {
                 LOG.warn("Rejected a second broker process: {}", duplicate.get().message());
                 refuse.accept(duplicate.get());
@@ -231,7 +231,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
             if (failure == null) {
                 respond(observer, response.apply(result));
             } else {
-                FlotillaError error = CallFailures.error(failure);
+                FlotillaError error = StatusErrors.ofFailure(failure);
                 LOG.debug("{} was rejected: {}", command.getCommandCase(), error);
                 refuse.accept(error);
             }

@@ -6,6 +6,7 @@ import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.BootstrapCommand;
 import io.flotilla.proto.internal.v1.BrokerToFence;
 import io.flotilla.proto.internal.v1.Command;
@@ -350,7 +351,7 @@ final class ControllerTerm {
                     if (failure == null) {
                         onDone.run();
                     } else if (!ended) {
-                        FlotillaError error = CallFailures.error(failure);
+                        FlotillaError error = StatusErrors.ofFailure(failure);
                         // NOT_CONTROLLER is expected in a failover; the next controller repeats the decision.
                         LOG.atLevel(error.code() == ErrorCode.NOT_CONTROLLER ? Level.INFO : Level.WARN)
                                 .log("{} failed: {}", purpose, error);

@@ -98,7 +98,7 @@ public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase
                 observer.onNext(response.apply(step));
                 observer.onCompleted();
             } else {
-                observer.onError(StatusErrors.toStatus(CallFailures.error(failure)));
+                observer.onError(StatusErrors.toStatus(StatusErrors.ofFailure(failure)));
             }
         });
     }

@@ -9,6 +9,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.proto.internal.v1.CreateTopicsCommand;
@@ -64,7 +65,7 @@ class ControllerOnRaftTest {
             node.awaitIdentity();
             CommandResult registered = node.submit(registration());
             assertThat(registered.getRegisterBroker().getBrokerEpoch()).isEqualTo(2);
-            FlotillaError rejection = CallFailures.error(catchThrowable(() ->
+            FlotillaError rejection = StatusErrors.ofFailure(catchThrowable(() ->
                     node.submit(Command.newBuilder().setTerm(1_000_000).setNoop(NoopCommand.getDefaultInstance()))));
             assertThat(rejection.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);
             before = node.metadata.image();
@@ -84,7 +85,7 @@ class ControllerOnRaftTest {
             node.awaitIdentity();
             node.awaitShortage();
 
-            FlotillaError rejection = CallFailures.error(catchThrowable(() -> node.submit(Command.newBuilder()
+            FlotillaError rejection = StatusErrors.ofFailure(catchThrowable(() -> node.submit(Command.newBuilder()
                     .setCreateTopics(CreateTopicsCommand.newBuilder()
                             .addTopics(TopicToCreate.newBuilder().setName("orders"))))));
             CommandResult registered = node.submit(registration());
@@ -116,7 +117,7 @@ class ControllerOnRaftTest {
         RaftCommands commands = new RaftCommands(
                 new ControllerHints(Map.of(), () -> MetadataImage.EMPTY, OptionalInt::empty), Duration.ofSeconds(1));
 
-        FlotillaError rejection = CallFailures.error(catchThrowable(
+        FlotillaError rejection = StatusErrors.ofFailure(catchThrowable(
                 () -> commands.submit(Command.getDefaultInstance()).join()));
 
         assertThat(rejection.code()).isEqualTo(ErrorCode.NOT_CONTROLLER);

@@ -8,6 +8,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
 import io.flotilla.proto.v1.QuorumChangeState;
@@ -194,7 +195,7 @@ class QuorumChangesTest {
     }
 
     private static FlotillaError rejection(CompletionStage<QuorumChanges.Step> change) {
-        return CallFailures.error(
+        return StatusErrors.ofFailure(
                 catchThrowable(() -> change.toCompletableFuture().join()));
     }
 

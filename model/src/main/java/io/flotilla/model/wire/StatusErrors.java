@@ -16,6 +16,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 
 /** Converts errors to and from gRPC statuses with google.rpc.ErrorInfo and RetryInfo details. */
 public final class StatusErrors {
@@ -47,7 +48,8 @@ public final class StatusErrors {
     }
 
     /** The status for any failure of a call: a FlotillaException keeps its error, anything else is a server error. */
-    public static StatusRuntimeException toStatus(Throwable failure) {
+    public static StatusRuntimeException toStatus(Throwable thrown) {
+        Throwable failure = unwrap(thrown);
         if (failure instanceof FlotillaException known) {
             return toStatus(known.error());
         }
@@ -62,7 +64,8 @@ public final class StatusErrors {
      * Extracts the error of a failed call. A status without Flotilla's details is a transport failure. Its outcome is
      * UNKNOWN even for an unreachable peer, because gRPC does not report whether the request was sent.
      */
-    public static FlotillaError ofFailure(Throwable failure) {
+    public static FlotillaError ofFailure(Throwable thrown) {
+        Throwable failure = unwrap(thrown);
         if (failure instanceof FlotillaException known) {
             return known.error();
         }
@@ -80,6 +83,12 @@ public final class StatusErrors {
                         ? ErrorCode.REQUEST_TIMED_OUT
                         : ErrorCode.UNKNOWN_SERVER_ERROR;
         return FlotillaError.unknown(code, status.getCode() + describe(status));
+    }
+
+    /** Strips the CompletionExceptions in which the stages of a future wrap its failure. */
+    public static Throwable unwrap(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof CompletionException && cause != null ? unwrap(cause) : failure;
     }
 
     private static String describe(Status status) {

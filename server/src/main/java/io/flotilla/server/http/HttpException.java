@@ -7,7 +7,6 @@ import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.grpc.StatusRuntimeException;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,10 +50,9 @@ public final class HttpException extends RuntimeException {
     }
 
     /** Converts any failure to an HTTP error. An unexpected one is logged and becomes a 500. */
-    public static HttpException of(Throwable failure) {
-        if (failure instanceof CompletionException && failure.getCause() != null) {
-            return of(failure.getCause());
-        } else if (failure instanceof HttpException known) {
+    public static HttpException of(Throwable thrown) {
+        Throwable failure = StatusErrors.unwrap(thrown);
+        if (failure instanceof HttpException known) {
             return known;
         } else if (failure instanceof FlotillaException || failure instanceof StatusRuntimeException) {
             return new HttpException(StatusErrors.ofFailure(failure));

@@ -125,6 +125,7 @@ final class PurityRules {
                 || isPure(packageName)
                 || mayPersist(origin.getPackageName(), packageName)
                 || mayUseGrpc(origin.getPackageName(), type)
+                || mayUnwrap(origin, type)
                 || mayCompress(origin.getPackageName(), packageName)
                 || mayHash(origin.getPackageName(), type)
                 || mayMatch(origin.getPackageName(), packageName);
@@ -154,6 +155,12 @@ final class PurityRules {
                         || packageName.startsWith("com.google.rpc")
                         || target.getName().equals("java.net.ConnectException")
                         || target.getName().equals("java.lang.ThreadLocal"));
+    }
+
+    /** StatusErrors reads the cause of a future's exception. It never sees the future. */
+    private static boolean mayUnwrap(JavaClass origin, JavaClass target) {
+        return origin.getName().equals("io.flotilla.model.wire.StatusErrors")
+                && target.getName().equals("java.util.concurrent.CompletionException");
     }
 
     /** Compression codecs are deterministic functions of their input. */

@@ -8,9 +8,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ShareRequest;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -80,10 +78,7 @@ final class ShareContext {
                 if (failure == null) {
                     onResult.accept(result);
                 } else {
-                    onFailure.accept(StatusErrors.ofFailure(
-                            failure instanceof CompletionException
-                                    ? Objects.requireNonNull(failure.getCause())
-                                    : failure));
+                    onFailure.accept(StatusErrors.ofFailure(failure));
                 }
                 wake();
             }

@@ -16,6 +16,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.BrokerHealth;
 import java.util.List;
 import java.util.Objects;
@@ -208,7 +209,7 @@ public final class BrokerLifecycle {
                     if (failure == null) {
                         onRegistered(response);
                     } else {
-                        onRegistrationFailed(request, CallFailure.error(failure));
+                        onRegistrationFailed(request, StatusErrors.ofFailure(failure));
                     }
                 }));
     }

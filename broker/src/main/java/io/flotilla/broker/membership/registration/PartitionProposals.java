@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StatusErrors;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -105,7 +106,7 @@ public final class PartitionProposals implements IsrProposer {
                         batchMax = Math.min(2 * batchMax, BATCH_MAX);
                         sendAgain(0);
                     } else {
-                        failed(batch, CallFailure.error(failure));
+                        failed(batch, StatusErrors.ofFailure(failure));
                     }
                 }));
     }

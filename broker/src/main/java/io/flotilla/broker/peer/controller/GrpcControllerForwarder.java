@@ -3,7 +3,6 @@ package io.flotilla.broker.peer.controller;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.Backoff;
-import io.flotilla.broker.membership.registration.CallFailure;
 import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -11,6 +10,7 @@ import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AdministerRequest;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
@@ -195,7 +195,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
                 if (failure == null) {
                     result.complete(response);
                 } else {
-                    loop.execute(() -> failed(CallFailure.error(failure)));
+                    loop.execute(() -> failed(StatusErrors.ofFailure(failure)));
                 }
             });
         }

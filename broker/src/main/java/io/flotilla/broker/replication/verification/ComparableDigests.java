@@ -13,7 +13,6 @@ import io.flotilla.proto.internal.v1.ReadFinishedOffsets;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -45,9 +44,7 @@ record ComparableDigests(
                             .map(digest -> digest.withMore(more))
                             .toList())
                     .exceptionally(failure -> brokers.stream()
-                            .map(broker -> DigestCollector.failed(
-                                    broker,
-                                    StatusErrors.ofFailure(Objects.requireNonNullElse(failure.getCause(), failure))))
+                            .map(broker -> DigestCollector.failed(broker, StatusErrors.ofFailure(failure)))
                             .toList());
         });
     }

@@ -3,7 +3,6 @@ package io.flotilla.broker.request.api;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /** A callback that completes a future; an error becomes a {@link io.flotilla.model.error.FlotillaException}. */
@@ -15,12 +14,6 @@ public final class CallbackFuture<T> implements ResultCallback<T> {
         var reply = new CallbackFuture<T>();
         request.accept(reply);
         return reply.future;
-    }
-
-    /** Unwraps the failure of a dependent stage. */
-    public static Throwable cause(Throwable failure) {
-        Throwable cause = failure.getCause();
-        return failure instanceof CompletionException && cause != null ? cause : failure;
     }
 
     public CompletableFuture<T> future() {

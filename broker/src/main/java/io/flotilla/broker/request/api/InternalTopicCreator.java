@@ -120,7 +120,7 @@ public final class InternalTopicCreator {
     }
 
     private FlotillaError unavailable(Throwable failure) {
-        FlotillaError error = StatusErrors.ofFailure(CallbackFuture.cause(failure));
+        FlotillaError error = StatusErrors.ofFailure(failure);
         LOG.warn("Failed to create internal topic {}: {}", topic.name(), error);
         return FlotillaError.notApplied(
                         ErrorCode.COORDINATOR_NOT_AVAILABLE,

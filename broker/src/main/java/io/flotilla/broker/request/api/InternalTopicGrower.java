@@ -70,10 +70,7 @@ public final class InternalTopicGrower implements MetadataListener {
     /** Any thread. */
     private void onResponse(@Nullable AdministrativeResult result, @Nullable Throwable failure) {
         if (failure != null) {
-            LOG.warn(
-                    "Failed to add replicas to {}, will retry: {}",
-                    topic.name(),
-                    StatusErrors.ofFailure(CallbackFuture.cause(failure)));
+            LOG.warn("Failed to add replicas to {}, will retry: {}", topic.name(), StatusErrors.ofFailure(failure));
         } else if (result != null && result.getGrowOffsetsTopic().getPartitions() > 0) {
             LOG.info(
                     "Adding replicas to {} partitions of {} to reach the default replication factor",

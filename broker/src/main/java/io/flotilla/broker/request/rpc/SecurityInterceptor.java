@@ -1,6 +1,5 @@
 package io.flotilla.broker.request.rpc;
 
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.network.CallControl;
 import io.flotilla.broker.request.network.ClientSecurity;
 import io.flotilla.broker.request.security.Authenticator;
@@ -112,7 +111,7 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
                 caller = CallContexts.of(identity.principal(), call, headers, security.listener());
                 security.admit(control.channel(), caller);
             } catch (CompletionException | FlotillaException e) {
-                StatusRuntimeException error = StatusErrors.toStatus(CallbackFuture.cause(e));
+                StatusRuntimeException error = StatusErrors.toStatus(e);
                 call.close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
                 return;
             }

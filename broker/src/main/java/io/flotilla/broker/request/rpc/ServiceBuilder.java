@@ -1,6 +1,5 @@
 package io.flotilla.broker.request.rpc;
 
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Invariant;
@@ -108,7 +107,7 @@ public final class ServiceBuilder {
                 observer.onNext(response);
                 observer.onCompleted();
             } else {
-                observer.onError(StatusErrors.toStatus(CallbackFuture.cause(failure)));
+                observer.onError(StatusErrors.toStatus(failure));
             }
         });
     }

@@ -28,6 +28,7 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AllocateProducerIdsRequest;
 import io.flotilla.proto.internal.v1.AllocateProducerIdsResponse;
 import io.flotilla.proto.internal.v1.AlterPartitionRequest;
@@ -371,7 +372,7 @@ class GrpcControllerClientTest {
     private static FlotillaError failure(CompletionStage<?> stage) {
         return stage.toCompletableFuture()
                 .orTimeout(WAIT_S_MAX, TimeUnit.SECONDS)
-                .handle((result, failure) -> CallFailure.error(failure))
+                .handle((result, failure) -> StatusErrors.ofFailure(failure))
                 .join();
     }
 }

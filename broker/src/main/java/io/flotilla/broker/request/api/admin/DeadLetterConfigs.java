@@ -1,7 +1,6 @@
 package io.flotilla.broker.request.api.admin;
 
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.request.security.DeadLetterPolicy;
 import io.flotilla.model.call.CallContext;
@@ -77,7 +76,7 @@ record DeadLetterConfigs(
     }
 
     private static boolean isNewGroup(Throwable failure) {
-        return StatusErrors.ofFailure(CallbackFuture.cause(failure)).code() == ErrorCode.GROUP_ID_NOT_FOUND;
+        return StatusErrors.ofFailure(failure).code() == ErrorCode.GROUP_ID_NOT_FOUND;
     }
 
     Optional<FlotillaError> check(

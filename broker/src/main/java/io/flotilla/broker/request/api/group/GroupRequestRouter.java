@@ -4,7 +4,6 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.PeerClient;
 import io.flotilla.broker.replication.partition.context.BrokerEndpoints;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -80,7 +79,7 @@ public final class GroupRequestRouter {
                 .map(broker -> send(broker, params, caller)
                         .thenApply(CoordinateResponse::getList)
                         .exceptionally(failure -> ListGroupsResponse.newBuilder()
-                                .addErrors(Errors.toMessage(StatusErrors.ofFailure(CallbackFuture.cause(failure))))
+                                .addErrors(Errors.toMessage(StatusErrors.ofFailure(failure)))
                                 .build()))
                 .toList();
         return CompletableFutures.allAsList(parts).thenApply(responses -> {
@@ -185,7 +184,7 @@ public final class GroupRequestRouter {
         requested.forEach((broker, names) -> parts.add(send(broker, request.apply(names), caller)
                 .thenApply(response -> parse.apply(broker, response))
                 .exceptionally(failure -> {
-                    FlotillaError error = StatusErrors.ofFailure(CallbackFuture.cause(failure));
+                    FlotillaError error = StatusErrors.ofFailure(failure);
                     return names.stream()
                             .map(group -> failed.apply(group, error))
                             .toList();

@@ -129,11 +129,7 @@ public final class LocalGroupHandler {
                     return reply.future()
                             .handle((value, failure) -> result.apply(
                                     group,
-                                    new Result<>(
-                                            value,
-                                            failure == null
-                                                    ? null
-                                                    : StatusErrors.ofFailure(CallbackFuture.cause(failure)))));
+                                    new Result<>(value, failure == null ? null : StatusErrors.ofFailure(failure))));
                 })
                 .toList();
         return CompletableFutures.allAsList(results);

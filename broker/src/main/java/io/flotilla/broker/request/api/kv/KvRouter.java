@@ -4,7 +4,6 @@ import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -103,7 +102,7 @@ public final class KvRouter implements MetadataListener {
             }
             FlotillaError error = call.isCancelled()
                     ? FlotillaError.unknown(ErrorCode.NOT_COORDINATOR, "the store's leader changed before it responded")
-                    : StatusErrors.ofFailure(CallbackFuture.cause(failure));
+                    : StatusErrors.ofFailure(failure);
             // Without the leader hint, which clients would take for that of their own coordinator.
             throw new FlotillaError(
                             error.code(), error.message(), error.outcome(), Optional.empty(), error.retryAfterMs())

@@ -141,7 +141,7 @@ public record KafkaShareApi(
                 ? CompletableFuture.completedFuture(denied)
                 : partitions
                         .update(group, id, (state, now) -> state.acknowledge(member, ranges, now))
-                        .exceptionally(failure -> Optional.of(StatusErrors.ofFailure(CallbackFuture.cause(failure))));
+                        .exceptionally(failure -> Optional.of(StatusErrors.ofFailure(failure)));
     }
 
     /** Ends a member's locks. As in Kafka, their deliveries stay counted. If this fails, the locks expire. */

@@ -9,12 +9,12 @@ import io.flotilla.broker.coordinator.share.core.LockAck;
 import io.flotilla.broker.coordinator.share.core.LockAction;
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AcquireRecords;
 import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.ShareResponse;
@@ -136,7 +136,7 @@ final class RecordDelivery {
                 .whenComplete((read, failure) -> {
                     if (failure != null) {
                         end(locked, offsets, LockAction.UNDO, "");
-                        response.completeExceptionally(CallbackFuture.cause(failure));
+                        response.completeExceptionally(StatusErrors.unwrap(failure));
                         return;
                     }
                     end(locked, read.missing(), LockAction.GAP, "");

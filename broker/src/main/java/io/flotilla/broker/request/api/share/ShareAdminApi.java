@@ -10,7 +10,6 @@ import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.group.PartitionLagClient;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.request.security.DeadLetterPolicy;
@@ -363,7 +362,7 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
     }
 
     private static FlotillaError error(Throwable failure) {
-        return StatusErrors.ofFailure(CallbackFuture.cause(failure));
+        return StatusErrors.ofFailure(failure);
     }
 
     private static ShareRequest.Builder describeRequest(String group) {

@@ -52,7 +52,7 @@ public record TransactionAdminApi(CoordinatorLocator locator, TransactionPeers p
                 .map(broker -> send(
                                 broker, ForwardTransactionRequest.newBuilder().setList(request), caller)
                         .exceptionally(failure -> ListTransactionsResponse.newBuilder()
-                                .addErrors(Errors.toMessage(StatusErrors.ofFailure(CallbackFuture.cause(failure))))
+                                .addErrors(Errors.toMessage(StatusErrors.ofFailure(failure)))
                                 .build()))
                 .toList();
         return CompletableFutures.allAsList(pages).thenApply(all -> merge(all, unavailable));

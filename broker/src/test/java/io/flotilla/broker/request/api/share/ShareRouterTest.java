@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.loop.SimulatedLoop;
-import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
@@ -42,7 +41,7 @@ class ShareRouterTest {
         loop.pass(250);
 
         assertThat(response).isCompletedExceptionally();
-        FlotillaError error = response.handle((done, failure) -> StatusErrors.ofFailure(CallbackFuture.cause(failure)))
+        FlotillaError error = response.handle((done, failure) -> StatusErrors.ofFailure(failure))
                 .join();
         assertThat(error.code().retriable()).isTrue();
         assertThat(error.outcome()).isEqualTo(Outcome.UNKNOWN);
