@@ -139,6 +139,11 @@ class ArchitectureTest {
     }
 
     @Test
+    void storageIsIndependentOfTheRestOfTheBroker() {
+        ImportRules.STORAGE_IS_INDEPENDENT.check(CLASSES);
+    }
+
+    @Test
     void coordinatorRuntimeImportsNoSpecificCoordinator() {
         ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE.check(CLASSES);
     }

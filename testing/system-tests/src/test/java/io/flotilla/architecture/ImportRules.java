@@ -1,6 +1,8 @@
 package io.flotilla.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -137,6 +139,14 @@ final class ImportRules {
             .dependOnClassesThat()
             .haveFullyQualifiedName("io.flotilla.broker.replication.partition.Partition")
             .because("every client protocol must pass through broker.request.api");
+
+    static final ArchRule STORAGE_IS_INDEPENDENT = noClasses()
+            .that()
+            .resideInAnyPackage("io.flotilla.broker.storage..", "io.flotilla.broker.loop..")
+            .should()
+            .dependOnClassesThat(resideInAPackage("io.flotilla.broker..")
+                    .and(resideOutsideOfPackages("io.flotilla.broker.storage..", "io.flotilla.broker.loop..")))
+            .because("tools open logs without a broker; storage needs only the threads that run its flushers");
 
     /** An allowlist, so that the runtime cannot import a coordinator that is added later either. */
     static final ArchRule COORDINATOR_RUNTIME_KNOWS_NO_FEATURE = classes()

@@ -61,6 +61,14 @@ class RuleViolationsTest {
     }
 
     @Test
+    void storageThatImportsReplicationIsRejected() throws IOException {
+        assertRejected(
+                ImportRules.STORAGE_IS_INDEPENDENT,
+                "package io.flotilla.broker.replication; public class Isr {}",
+                "package io.flotilla.broker.storage.segment; class Log { io.flotilla.broker.replication.Isr isr; }");
+    }
+
+    @Test
     void unknownRootPackageIsRejected() throws IOException {
         assertRejected(ImportRules.KNOWN_ROOTS, "package io.flotilla.misc; class Thing {}");
     }
