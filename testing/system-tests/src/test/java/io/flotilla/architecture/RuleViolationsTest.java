@@ -49,7 +49,8 @@ class RuleViolationsTest {
     void adapterThatImportsPartitionIsRejected() throws IOException {
         assertRejected(
                 ImportRules.ADAPTERS_USE_THE_REQUEST_LAYER,
-                "package io.flotilla.broker.request.rpc.data; class Stream { io.flotilla.broker.replication.partition.Partition log; }");
+                "package io.flotilla.broker.request.rpc.data;"
+                        + " class Stream { io.flotilla.broker.replication.partition.Partition log; }");
     }
 
     @Test
@@ -57,7 +58,8 @@ class RuleViolationsTest {
         assertRejected(
                 ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE,
                 "package io.flotilla.broker.coordinator.share; public class Queue {}",
-                "package io.flotilla.broker.coordinator.runtime; class Shard { io.flotilla.broker.coordinator.share.Queue q; }");
+                "package io.flotilla.broker.coordinator.runtime;"
+                        + " class Shard { io.flotilla.broker.coordinator.share.Queue q; }");
     }
 
     @Test
@@ -93,7 +95,8 @@ class RuleViolationsTest {
     void metricsLibraryInTheBrokerIsRejected() throws IOException {
         assertRejected(
                 ImportRules.METRICS_IN_ONE_PACKAGE,
-                "package io.flotilla.broker.storage; class Flusher { io.prometheus.metrics.model.snapshots.Unit unit; }");
+                "package io.flotilla.broker.storage;"
+                        + " class Flusher { io.prometheus.metrics.model.snapshots.Unit unit; }");
     }
 
     @Test
@@ -136,7 +139,8 @@ class RuleViolationsTest {
                 ImportRules.GRPC_AT_THE_EDGE,
                 "package io.flotilla.broker.request.rpc.data; class Adapter { io.grpc.Status status; }",
                 "package io.flotilla.broker.request.rpc; class FetchService { io.grpc.Status status; }",
-                "package io.flotilla.broker.replication.fetcher; class GrpcTransport { class Call { io.grpc.Status status; } }",
+                "package io.flotilla.broker.replication.fetcher;"
+                        + " class GrpcTransport { class Call { io.grpc.Status status; } }",
                 "package io.flotilla.broker.replication.fetcher; class Fetcher {}");
     }
 
@@ -171,7 +175,8 @@ class RuleViolationsTest {
                 ImportRules.THREADS_FROM_WIRING,
                 "package io.flotilla.server; class Node { Thread thread = new Thread(() -> {}); }",
                 "package io.flotilla.client; class ClientWiring { Thread thread = new Thread(() -> {}); }",
-                "package io.flotilla.broker.replication.partition; class Loop { java.util.concurrent.Executor given; }");
+                "package io.flotilla.broker.replication.partition;"
+                        + " class Loop { java.util.concurrent.Executor given; }");
     }
 
     @ParameterizedTest

@@ -1,6 +1,6 @@
 /**
- * Runs the state machine of {@code broker.transaction} on the coordinator runtime, and sends its markers. Must not know
- * gRPC, threads or files.
+ * Runs the state machine of {@code core} on the coordinator runtime, and sends its markers. Must not know gRPC, threads
+ * or files.
  */
 @NullMarked
 package io.flotilla.broker.coordinator.transaction;

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Evaluates ACLs as Kafka's StandardAuthorizer does. The classes of {@code broker.api} call it for every request.
+ * Evaluates ACLs as Kafka's StandardAuthorizer does. The classes of {@code request.api} call it for every request.
  * Thread-safe.
  */
 public final class Authorizer {

@@ -1,4 +1,4 @@
-/** The gRPC adapters of {@code broker.api.transaction}. Must not decide anything. */
+/** The gRPC adapters of {@code request.api.transaction}. Must not decide anything. */
 @NullMarked
 package io.flotilla.broker.request.rpc.transaction;
 
