@@ -23,6 +23,7 @@ import io.flotilla.broker.request.api.group.PartitionLagClient;
 import io.flotilla.broker.request.api.share.ShareLagCollector;
 import io.flotilla.broker.request.rpc.group.CoordinationService;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.server.config.Groups;
 import io.flotilla.server.metrics.GroupQuotaMetrics;
 import io.flotilla.server.metrics.MetricGroup;
@@ -40,7 +41,7 @@ final class GroupEngine {
 
     GroupEngine(BrokerContext base, GroupSettings settings, TransactionClient transactions) {
         this.base = base;
-        this.offsetsPartitions = new CoordinatorLocator(GroupCoordinatorService.OFFSETS_TOPIC, base.image, base.image);
+        this.offsetsPartitions = new CoordinatorLocator(InternalTopic.OFFSETS, base.image, base.image);
         this.loop = new PartitionLoop(LoopSettings.defaults(), base.clock);
         Groups.Quota limits = base.config.groups().quota();
         this.quota = GroupQuota.of(limits.groupsMax(), limits.memberBytesMax(), limits.offsetBytesMax());
@@ -50,7 +51,7 @@ final class GroupEngine {
                         loop,
                         base.clock,
                         PartitionShardLog.factory(
-                                GroupCoordinatorService.OFFSETS_TOPIC,
+                                InternalTopic.OFFSETS,
                                 base.registry::find,
                                 base.ports.readers().cached(),
                                 base.clock),
@@ -87,7 +88,7 @@ final class GroupEngine {
 
     MetadataListener offsetsTopicGrower() {
         return new InternalTopicGrower(
-                GroupCoordinatorService.OFFSETS_TOPIC,
+                InternalTopic.OFFSETS,
                 new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller),
                 base.ports.metadataLoop(),
                 base.config.groups().offsets().replicationFactor());
@@ -110,7 +111,7 @@ final class GroupEngine {
     InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {
         Groups.Offsets offsets = base.config.groups().offsets();
         return new InternalTopicCreator(
-                GroupCoordinatorService.OFFSETS_TOPIC,
+                InternalTopic.OFFSETS,
                 controller,
                 revisions,
                 base.image,

@@ -3,7 +3,6 @@ package io.flotilla.server;
 import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
 import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
@@ -15,12 +14,13 @@ import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.InternalTopicGrower;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.kv.KvRouter;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import java.util.function.Supplier;
 
 /** The key-value store with its event loop, for when this broker leads it. Stopped before the partitions. */
 final class KvEngine {
-    private static final InternalTopic TOPIC = KvCoordinatorService.TOPIC;
+    private static final InternalTopic TOPIC = InternalTopic.KV;
 
     final PartitionLoop loop;
     final KvCoordinatorService store;

@@ -3,7 +3,6 @@ package io.flotilla.server;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
 import io.flotilla.broker.coordinator.transaction.MarkerSender;
 import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
@@ -30,6 +29,7 @@ import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.broker.request.rpc.transaction.TransactionServices;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.server.config.Transactions;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.TransactionMetrics;
@@ -58,7 +58,7 @@ final class TransactionEngine {
     TransactionEngine(BrokerContext base, Supplier<ServerServiceDefinition> ownService) {
         this.base = base;
         Transactions config = base.config.transactions();
-        InternalTopic topic = TransactionCoordinatorService.STATE_TOPIC;
+        InternalTopic topic = InternalTopic.TRANSACTION_STATE;
         Endpoint self = base.config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
         this.locator = new CoordinatorLocator(topic, base.image, base.image);
         this.loop = new PartitionLoop(LoopSettings.defaults(), base.clock);
@@ -68,7 +68,7 @@ final class TransactionEngine {
         this.peers = new GrpcTransactionPeers(channels, base.image);
         this.client = new CoordinatorClient(peers, locator, base.image, loop);
         this.quota = new TransactionQuota(config.bytesMax());
-        var groups = new CoordinatorLocator(GroupCoordinatorService.OFFSETS_TOPIC, base.image, base.image);
+        var groups = new CoordinatorLocator(InternalTopic.OFFSETS, base.image, base.image);
         ControlLoop timers = base.ports.lookups();
         this.coordinator = new TransactionCoordinatorService(
                 new CoordinatorRuntime.Ports(
@@ -100,7 +100,7 @@ final class TransactionEngine {
 
     MetadataListener stateTopicGrower() {
         return new InternalTopicGrower(
-                TransactionCoordinatorService.STATE_TOPIC,
+                InternalTopic.TRANSACTION_STATE,
                 new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller),
                 base.ports.metadataLoop(),
                 base.config.transactions().topic().replicationFactor());
@@ -108,7 +108,7 @@ final class TransactionEngine {
 
     TransactionRouter router(GrpcControllerForwarder controller, RevisionWaiter revisions) {
         var topic = new InternalTopicCreator(
-                TransactionCoordinatorService.STATE_TOPIC,
+                InternalTopic.TRANSACTION_STATE,
                 controller,
                 revisions,
                 base.image,

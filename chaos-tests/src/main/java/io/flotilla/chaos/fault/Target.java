@@ -1,11 +1,11 @@
 package io.flotilla.chaos.fault;
 
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Workload;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.InternalTopic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

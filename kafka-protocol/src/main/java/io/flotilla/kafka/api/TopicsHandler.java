@@ -6,8 +6,8 @@ import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.CompactionSettings;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.ConfigEntry;
@@ -114,7 +114,7 @@ record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext cal
                     context.image().topics().named(topic.name()).isPresent()
                             ? Errors.TOPIC_ALREADY_EXISTS
                             : Errors.POLICY_VIOLATION,
-                    InternalTopics.creationRefusal(topic.name()));
+                    InternalTopic.named(topic.name()).orElseThrow().creationRefusal());
         }
         return CompactionSettings.conflict(configs(topic))
                 .map(conflict -> new ApiError(Errors.INVALID_CONFIG, conflict))

@@ -1,6 +1,5 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.Transaction;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
@@ -15,6 +14,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.security.AclOperation;

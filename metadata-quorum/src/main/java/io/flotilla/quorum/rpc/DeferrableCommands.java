@@ -1,7 +1,7 @@
 package io.flotilla.quorum.rpc;
 
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.Command;
@@ -33,7 +33,7 @@ final class DeferrableCommands {
             case ADMINISTER -> canWait(command.getAdminister());
             case CREATE_TOPICS ->
                 !command.getCreateTopics().getTopicsList().stream()
-                        .allMatch(topic -> InternalTopics.contains(topic.getName()));
+                        .allMatch(topic -> InternalTopic.named(topic.getName()).isPresent());
             case ALTER_TOPIC_CONFIGS, MOVE_REPLICAS -> true;
             case BOOTSTRAP,
                     REGISTER_BROKER,

@@ -1,6 +1,5 @@
 package io.flotilla.model.image;
 
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.security.SecurityImage;
 import java.util.List;
 import java.util.Map;
@@ -157,9 +156,7 @@ public record MetadataImage(
     }
 
     public static boolean isInternalTopic(String name, int featureLevel) {
-        return name.equals(InternalTopics.CONSUMER_OFFSETS)
-                || (name.equals(InternalTopics.TRANSACTION_STATE) && featureLevel >= FeatureRange.TRANSACTIONS)
-                || (name.equals(InternalTopics.KV) && featureLevel >= FeatureRange.KV);
+        return InternalTopic.named(name, featureLevel).isPresent();
     }
 
     public MetadataImage withNextProducerId(long id) {

@@ -21,7 +21,6 @@ import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
 import io.flotilla.broker.coordinator.group.core.request.OffsetResult;
 import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.coordinator.share.core.ShareDecision;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.coordinator.transaction.core.Enlistment;
@@ -35,7 +34,6 @@ import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.broker.storage.directory.SpaceUse;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 import java.util.Optional;
@@ -51,7 +49,6 @@ import java.util.function.Consumer;
  * may call it; callbacks and streams are called on the runtime's loop, or on the caller's thread if its queue is full.
  */
 public final class GroupCoordinatorService implements MetadataListener {
-    public static final InternalTopic OFFSETS_TOPIC = new InternalTopic(InternalTopics.CONSUMER_OFFSETS, "group", 0);
 
     private static final long RETRY_AFTER_MS = 50;
 

@@ -7,7 +7,6 @@ import io.flotilla.broker.coordinator.kv.core.KvSettings;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
@@ -17,8 +16,8 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.KvRequest;
@@ -38,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * and authorized it; this one only filters listings and watches, and authorizes renewals. Thread-safe; never blocks.
  */
 public final class KvCoordinatorService implements MetadataListener {
-    public static final InternalTopic TOPIC = new InternalTopic(InternalTopics.KV, "key", FeatureRange.KV);
+    public static final InternalTopic TOPIC = InternalTopic.KV;
 
     private final CoordinatorRuntime.Ports ports;
     private final CoordinatorRuntime<KvStateMachine> runtime;

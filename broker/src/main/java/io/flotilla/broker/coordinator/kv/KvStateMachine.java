@@ -7,6 +7,7 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
 import io.flotilla.broker.coordinator.runtime.ShardLog;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.time.Clock;
@@ -57,12 +58,8 @@ final class KvStateMachine implements CoordinatorStateMachine {
 
     @Override
     public CoordinatorResult<?> onLoaded(MetadataImage image) {
-        int leaderEpoch = KvCoordinatorService.TOPIC
-                .in(image)
-                .orElseThrow()
-                .partitions()
-                .get(0)
-                .leaderEpoch();
+        int leaderEpoch =
+                InternalTopic.KV.in(image).orElseThrow().partitions().get(0).leaderEpoch();
         // A topic created after a restore starts at epoch 0 again, but clients may hold its predecessor's tokens.
         int epoch = Math.max(
                 leaderEpoch, image.firstEpochSinceRecovery() + leaderEpoch % MetadataImage.EPOCHS_PER_RECOVERY);

@@ -5,6 +5,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
@@ -30,7 +31,7 @@ public final class CoordinatorLocator {
         this.endpoints = endpoints;
     }
 
-    InternalTopic internalTopic() {
+    public InternalTopic internalTopic() {
         return topic;
     }
 

@@ -22,6 +22,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -62,8 +63,8 @@ public final class PartitionShardLog implements ShardLog {
      */
     public static Factory factory(
             InternalTopic topic, Function<PartitionId, Optional<Partition>> partitions, Executor readers, Clock clock) {
-        return (id, leaderEpoch) ->
-                new PartitionShardLog(topic.caller(), () -> partitions.apply(id), leaderEpoch, readers, clock);
+        return (id, leaderEpoch) -> new PartitionShardLog(
+                CallContext.internal(topic.clientId()), () -> partitions.apply(id), leaderEpoch, readers, clock);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.runtime;
 
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.record.RecordBatchBuilder;

@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.runtime;
 
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.InternalTopic;
 
 /** A partition of an internal topic, and the epoch in which this broker leads it. */
 record ShardId(InternalTopic topic, PartitionId partition, int leaderEpoch) {

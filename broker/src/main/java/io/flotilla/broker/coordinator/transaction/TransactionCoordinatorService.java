@@ -4,7 +4,6 @@ import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
 import io.flotilla.broker.coordinator.transaction.core.Enlistment;
 import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
@@ -21,9 +20,7 @@ import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TransactionalProducerIds;
-import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.List;
@@ -40,8 +37,6 @@ import java.util.function.Supplier;
  * {@link CoordinatorRuntime}. Checks no ACLs. Any thread may call it; callbacks run on any thread.
  */
 public final class TransactionCoordinatorService implements MetadataListener {
-    public static final InternalTopic STATE_TOPIC =
-            new InternalTopic(InternalTopics.TRANSACTION_STATE, "transaction", FeatureRange.TRANSACTIONS);
 
     private static final long ID_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 

@@ -1,11 +1,11 @@
 package io.flotilla.broker.request.api;
 
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
@@ -92,7 +92,8 @@ public final class InternalTopicCreator {
     }
 
     private CompletionStage<MetadataImage> create() {
-        CallContext caller = topic.caller().until(environment.clock().nanos() + TIMEOUT_NANOS);
+        CallContext caller =
+                CallContext.internal(topic.clientId()).until(environment.clock().nanos() + TIMEOUT_NANOS);
         CreateTopicsRequest request = CreateTopicsRequest.newBuilder()
                 .setRequestId(Ids.bytes(new TopicId(environment.ids().get())))
                 .addTopics(NewTopic.newBuilder()

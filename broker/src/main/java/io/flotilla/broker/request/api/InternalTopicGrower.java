@@ -1,12 +1,13 @@
 package io.flotilla.broker.request.api;
 
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
@@ -58,7 +59,7 @@ public final class InternalTopicGrower implements MetadataListener {
                         .setKv(topic.name().equals(InternalTopics.KV))
                         .setTransactionState(topic.name().equals(InternalTopics.TRANSACTION_STATE)))
                 .build();
-        controller.administer(operation, topic.caller()).whenComplete(this::onResponse);
+        controller.administer(operation, CallContext.internal(topic.clientId())).whenComplete(this::onResponse);
     }
 
     private boolean canGrow() {

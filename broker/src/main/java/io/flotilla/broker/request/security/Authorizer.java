@@ -4,8 +4,8 @@ import com.google.common.base.Ascii;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.Acl;
@@ -91,17 +91,18 @@ public final class Authorizer {
     public boolean allows(CallContext caller, AclOperation operation, Resource resource) {
         return isUnrestricted(caller.principal())
                 || metadata.get()
-                        .filter(image -> !bypassesKeyAcls(image, operation, resource))
+                        .filter(image -> !isForSuperUsers(image, operation, resource))
                         .filter(image -> decide(image.security().acls(), caller, operation, resource))
                         .isPresent();
     }
 
-    /** The log of the key-value store holds every key, so only super users may read it. */
-    private static boolean bypassesKeyAcls(MetadataImage image, AclOperation operation, Resource resource) {
+    /** The log of the key-value store, for example, holds every key, whatever the ACLs of keys say. */
+    private static boolean isForSuperUsers(MetadataImage image, AclOperation operation, Resource resource) {
         return operation == AclOperation.READ
                 && resource.type() == Resource.Type.TOPIC
-                && resource.name().equals(InternalTopics.KV)
-                && image.isInternalTopic(InternalTopics.KV);
+                && InternalTopic.named(resource.name(), image.featureLevel())
+                        .filter(InternalTopic::superUsersOnly)
+                        .isPresent();
     }
 
     public boolean mayDescribeTopic(CallContext caller, String topic) {

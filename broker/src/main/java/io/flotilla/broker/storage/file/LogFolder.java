@@ -1,8 +1,8 @@
 package io.flotilla.broker.storage.file;
 
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import java.util.HexFormat;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +75,8 @@ public final class LogFolder {
 
     /** Whether the folder holds a partition of an internal topic. */
     public static boolean isInternal(String folder) {
-        return InternalTopics.contains(folder.substring(0, Math.max(0, folder.lastIndexOf('-'))));
+        return InternalTopic.named(folder.substring(0, Math.max(0, folder.lastIndexOf('-'))))
+                .isPresent();
     }
 
     /** Parses a folder name; null if it is not a log folder. */

@@ -18,6 +18,7 @@ import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
 import io.flotilla.broker.coordinator.runtime.ScriptedLog;
 import io.flotilla.broker.coordinator.share.core.ShareHeartbeat;
 import io.flotilla.broker.replication.partition.request.RecordingTransactionClient;
+import io.flotilla.model.image.InternalTopic;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -28,7 +29,7 @@ import java.util.TreeSet;
 final class GroupCoordinatorFixture {
     static final String GROUP = "billing";
 
-    final RuntimeFixture broker = new RuntimeFixture(GroupCoordinatorService.OFFSETS_TOPIC);
+    final RuntimeFixture broker = new RuntimeFixture(InternalTopic.OFFSETS);
     final ScriptedLog log = broker.log;
     final GroupQuota quota = GroupQuota.unlimited();
     private final GroupCoordinatorService coordinator = new GroupCoordinatorService(

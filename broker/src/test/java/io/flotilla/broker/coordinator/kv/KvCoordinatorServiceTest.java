@@ -7,6 +7,7 @@ import io.flotilla.broker.coordinator.kv.core.KvSettings;
 import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvRequest;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class KvCoordinatorServiceTest {
     private static final int WAIT_MS = 5_000;
 
-    private final RuntimeFixture broker = new RuntimeFixture(KvCoordinatorService.TOPIC);
+    private final RuntimeFixture broker = new RuntimeFixture(InternalTopic.KV);
     private final Set<String> superUsers = new HashSet<>(Set.of("User:alice"));
     private final KvCoordinatorService store = new KvCoordinatorService(
             broker.ports(),

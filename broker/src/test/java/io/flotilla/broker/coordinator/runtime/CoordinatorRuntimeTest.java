@@ -7,6 +7,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import java.nio.ByteBuffer;
@@ -25,7 +26,8 @@ class CoordinatorRuntimeTest {
     private static final FlotillaError BELOW_MIN_ISR =
             FlotillaError.notApplied(ErrorCode.NOT_ENOUGH_REPLICAS, "too few replicas");
 
-    private final RuntimeFixture broker = new RuntimeFixture(new InternalTopic("__counters", "counter", 0));
+    private final RuntimeFixture broker = new RuntimeFixture(new InternalTopic(
+            "__counters", 0, 50, Map.of(), Map.of(), false, new InternalTopic.Terms("counter", "", "", "")));
     private final ScriptedLog log = broker.log;
     private final List<Counters> instances = new ArrayList<>();
     private final CoordinatorRuntime<Counters> runtime = new CoordinatorRuntime<>(

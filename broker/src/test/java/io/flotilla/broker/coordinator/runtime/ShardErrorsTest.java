@@ -6,6 +6,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +17,14 @@ class ShardErrorsTest {
         var stopped = FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "stopped");
 
         assertThat(new ShardErrors(new ShardId(
-                                new InternalTopic("__counters", "counter", 0),
+                                new InternalTopic(
+                                        "__counters",
+                                        0,
+                                        50,
+                                        Map.of(),
+                                        Map.of(),
+                                        false,
+                                        new InternalTopic.Terms("counter", "", "", "")),
                                 new PartitionId(new TopicId(new UUID(1, 1)), 0),
                                 0))
                         .afterAppend(stopped)

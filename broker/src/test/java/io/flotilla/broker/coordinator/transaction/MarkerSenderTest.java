@@ -2,7 +2,6 @@ package io.flotilla.broker.coordinator.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
@@ -13,6 +12,7 @@ import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcTransactionPeers;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -30,8 +30,7 @@ class MarkerSenderTest implements ControlLoop {
         var partition = new PartitionId(new TopicId(new UUID(1, 1)), 0);
         var transaction =
                 new Transaction(1, new ProducerIdAndEpoch(1, 0), 0, Participants.ofPartitions(List.of(partition)), 10);
-        var groups =
-                new CoordinatorLocator(GroupCoordinatorService.OFFSETS_TOPIC, () -> image, (broker, listener) -> "");
+        var groups = new CoordinatorLocator(InternalTopic.OFFSETS, () -> image, (broker, listener) -> "");
         var peers = new GrpcTransactionPeers(
                 new GrpcChannels(endpoint -> {
                     throw new AssertionError("no broker leads the partition");

@@ -3,9 +3,9 @@ package io.flotilla.quorum.command.admin;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -81,13 +81,12 @@ public final class AlterTopicConfigs {
 
     private static Optional<String> validate(int featureLevel, TopicImage topic, ConfigChange change) {
         String key = change.getKey();
-        String fixed = MetadataImage.isInternalTopic(topic.name(), featureLevel)
-                ? InternalTopics.fixedConfigs(topic.name()).get(key)
-                : null;
-        if (fixed != null && !fixed.equals(change.getValue())) {
+        InternalTopic internal = InternalTopic.named(topic.name(), featureLevel).orElse(null);
+        String fixed = internal == null ? null : internal.fixedConfigs().get(key);
+        if (internal != null && fixed != null && !fixed.equals(change.getValue())) {
             return Optional.of(key + " of topic " + topic.name() + " is fixed at " + fixed
                     + ", because another value could lose "
-                    + (topic.name().equals(InternalTopics.KV) ? "keys or locks" : "the outcome of a transaction"));
+                    + internal.terms().contents());
         }
         Optional<TopicConfigKey> known = TopicConfigKey.named(key);
         if (known.isPresent() && known.get() == TopicConfigKey.DURABILITY) {

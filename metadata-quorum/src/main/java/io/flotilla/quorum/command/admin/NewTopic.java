@@ -2,10 +2,9 @@ package io.flotilla.quorum.command.admin;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
-import io.flotilla.model.id.TransactionalProducerIds;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.wire.Ids;
@@ -76,24 +75,21 @@ final class NewTopic {
                 return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
             }
         }
-        if (image.isInternalTopic(name()) && !suitsItsCoordinator()) {
-            return refused(ErrorCode.POLICY_VIOLATION, InternalTopics.creationRefusal(name()));
+        InternalTopic internal =
+                InternalTopic.named(name(), image.featureLevel()).orElse(null);
+        if (internal != null && !suitsItsCoordinator(internal)) {
+            return refused(ErrorCode.POLICY_VIOLATION, internal.creationRefusal());
         }
         return requested.getAssignmentsCount() > 0 ? validateAssignments() : validateCounts();
     }
 
     /** A broker that has not yet applied the feature level that reserves the name still forwards a user's request. */
-    private boolean suitsItsCoordinator() {
-        int partitionsMax = switch (name()) {
-            case InternalTopics.TRANSACTION_STATE -> TransactionalProducerIds.PARTITIONS_MAX;
-            case InternalTopics.KV -> 1;
-            default -> Integer.MAX_VALUE;
-        };
-        return partitionCount() <= partitionsMax
+    private boolean suitsItsCoordinator(InternalTopic internal) {
+        return partitionCount() <= internal.partitionsMax()
                 && requested
                         .getConfigsMap()
                         .entrySet()
-                        .containsAll(InternalTopics.fixedConfigs(name()).entrySet());
+                        .containsAll(internal.fixedConfigs().entrySet());
     }
 
     /** The configs to store: those in the request, plus the current value of each default that is fixed at creation. */

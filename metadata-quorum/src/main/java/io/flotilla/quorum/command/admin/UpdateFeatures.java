@@ -4,9 +4,9 @@ import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
@@ -113,19 +113,21 @@ final class UpdateFeatures {
                         + "; restart it with a version that supports that level first, or decommission it");
             }
         }
-        return checkUnused(image, level, InternalTopics.TRANSACTION_STATE, FeatureRange.TRANSACTIONS, "transactions")
-                .or(() -> checkUnused(image, level, InternalTopics.KV, FeatureRange.KV, "the key-value store"));
+        return checkUnused(image, level);
     }
 
     /** Rejects a level that reserves the name of a user's topic. */
-    private static Optional<FlotillaError> checkUnused(
-            MetadataImage image, int level, String topic, int reservedAt, String feature) {
-        if (level >= reservedAt
-                && image.featureLevel() < reservedAt
-                && image.topics().named(topic).isPresent()) {
-            return refused("topic '" + topic + "' exists, and feature level " + reservedAt + " reserves its name for "
-                    + feature + "; copy its records to another topic and delete it, or upgrade only to level "
-                    + (reservedAt - 1));
+    private static Optional<FlotillaError> checkUnused(MetadataImage image, int level) {
+        for (InternalTopic topic : InternalTopic.ALL) {
+            int reservedAt = topic.featureLevel();
+            if (level >= reservedAt
+                    && image.featureLevel() < reservedAt
+                    && image.topics().named(topic.name()).isPresent()) {
+                return refused("topic '" + topic.name() + "' exists, and feature level " + reservedAt
+                        + " reserves its name for " + topic.terms().feature()
+                        + "; copy its records to another topic and delete it, or upgrade only to level "
+                        + (reservedAt - 1));
+            }
         }
         return Optional.empty();
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.DeleteTopicsCommand;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** __transaction_state is an ordinary topic below feature level 10, and an internal one from that level. */
 class TransactionStateTopicTest {
     private static final String NAME = InternalTopics.TRANSACTION_STATE;
-    private static final Map<String, String> FIXED = InternalTopics.TRANSACTION_STATE_CONFIGS;
+    private static final Map<String, String> FIXED = InternalTopic.TRANSACTION_STATE.fixedConfigs();
 
     private final TestCluster before = TestCluster.atLevel(FeatureRange.TRANSACTIONS - 1, 1);
     private final TestCluster cluster = TestCluster.atLevel(FeatureRange.TRANSACTIONS, 1);

@@ -1,7 +1,7 @@
 package io.flotilla.sim.check;
 
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import java.util.Collection;
 import java.util.List;

@@ -3,11 +3,9 @@ package io.flotilla.broker.coordinator.group.core;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.flotilla.broker.coordinator.group.core.request.Subscription;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.TopicImage;
-import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -24,9 +22,6 @@ final class TopicPatterns {
 
     /** The limit on a pattern's {@link PatternSize}. Each unit takes a few hundred bytes once compiled. */
     private static final int SIZE_MAX = 10_000;
-
-    private static final SortedSet<String> INTERNAL = Collections.unmodifiableSortedSet(new TreeSet<>(
-            List.of(InternalTopics.CONSUMER_OFFSETS, InternalTopics.TRANSACTION_STATE, InternalTopics.KV)));
 
     private final GroupTopics topics;
     private final Map<String, SortedSet<TopicId>> matches = new TreeMap<>();
@@ -70,7 +65,7 @@ final class TopicPatterns {
         Pattern pattern = Pattern.compile(regex);
         SortedSet<TopicId> found = new TreeSet<>();
         for (TopicImage topic : topics.all()) {
-            if (!INTERNAL.contains(topic.name()) && pattern.matches(topic.name())) {
+            if (InternalTopic.named(topic.name()).isEmpty() && pattern.matches(topic.name())) {
                 found.add(topic.id());
             }
         }

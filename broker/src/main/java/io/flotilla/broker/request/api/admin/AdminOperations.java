@@ -8,8 +8,8 @@ import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.ClusterViews;
@@ -114,7 +114,10 @@ final class AdminOperations {
         for (NewTopic topic : request.getTopicsList()) {
             if (image.get().isInternalTopic(topic.getName())) {
                 return CompletableFuture.failedFuture(FlotillaError.notApplied(
-                                ErrorCode.POLICY_VIOLATION, InternalTopics.creationRefusal(topic.getName()))
+                                ErrorCode.POLICY_VIOLATION,
+                                InternalTopic.named(topic.getName())
+                                        .orElseThrow()
+                                        .creationRefusal())
                         .exception());
             }
         }

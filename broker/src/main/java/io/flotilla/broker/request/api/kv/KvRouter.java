@@ -1,6 +1,5 @@
 package io.flotilla.broker.request.api.kv;
 
-import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
@@ -8,6 +7,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
@@ -113,7 +113,7 @@ public final class KvRouter implements MetadataListener {
     /** Ends the calls to a deposed leader, which may never respond. */
     @Override
     public void onChange(MetadataChange change) {
-        int epoch = KvCoordinatorService.TOPIC
+        int epoch = InternalTopic.KV
                 .in(change.after())
                 .map(found -> found.partitions().get(0).leaderEpoch())
                 .orElse(0);

@@ -1,8 +1,8 @@
 package io.flotilla.broker.request.api.metadata;
 
-import io.flotilla.broker.coordinator.runtime.InternalTopic;
 import io.flotilla.broker.replication.isr.Isolation;
 import io.flotilla.broker.replication.isr.LastContactTimes;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;

@@ -27,6 +27,7 @@ import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.LagQuery;
 import io.flotilla.proto.internal.v1.LagResult;
@@ -58,7 +59,7 @@ class GroupLagCollectorTest {
     private final ScriptedLog log = new ScriptedLog();
     private final List<MetadataImage> image = new ArrayList<>(List.of(MetadataImage.EMPTY));
     private final CoordinatorLocator places = new CoordinatorLocator(
-            GroupCoordinatorService.OFFSETS_TOPIC, this::image, (broker, listener) -> "client" + broker + ":9092");
+            InternalTopic.OFFSETS, this::image, (broker, listener) -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
             new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),

@@ -20,6 +20,7 @@ import io.flotilla.broker.replication.partition.request.RecordingTransactionClie
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import java.time.Duration;
 import java.util.List;
@@ -36,10 +37,7 @@ class KafkaGroupApiTest {
                     new PartitionLoop(LoopSettings.defaults(), loop),
                     loop,
                     (partition, epoch) -> new ScriptedLog(),
-                    new CoordinatorLocator(
-                            GroupCoordinatorService.OFFSETS_TOPIC,
-                            () -> MetadataImage.EMPTY,
-                            (broker, listener) -> "")),
+                    new CoordinatorLocator(InternalTopic.OFFSETS, () -> MetadataImage.EMPTY, (broker, listener) -> "")),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
             GroupQuota.unlimited(),

@@ -1,6 +1,5 @@
 package io.flotilla.broker.request.api.share;
 
-import static io.flotilla.broker.coordinator.group.GroupCoordinatorService.OFFSETS_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
@@ -9,6 +8,7 @@ import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
@@ -27,8 +27,8 @@ class ShareRouterTest {
     private final CompletableFuture<ShareResponse> call = new CompletableFuture<>();
     private MetadataImage image = withCoordinator(1);
     private final ShareRouter router = new ShareRouter(
-            new InternalTopicCreator(OFFSETS_TOPIC, null, null, () -> image, null, null),
-            new CoordinatorLocator(OFFSETS_TOPIC, () -> image, (broker, listener) -> ""),
+            new InternalTopicCreator(InternalTopic.OFFSETS, null, null, () -> image, null, null),
+            new CoordinatorLocator(InternalTopic.OFFSETS, () -> image, (broker, listener) -> ""),
             (broker, request, timeoutMs) -> call,
             () -> image,
             loop);
@@ -59,7 +59,7 @@ class ShareRouterTest {
     private static MetadataImage withCoordinator(int broker) {
         var state = new PartitionState(List.of(), List.of(), List.of(), broker, broker, broker, -1, PartitionPlan.NONE);
         return MetadataImage.EMPTY.withTopics(
-                TopicsImage.EMPTY.with(TopicImage.empty(OFFSETS_TOPIC.name(), new TopicId(new UUID(1, 1)))
+                TopicsImage.EMPTY.with(TopicImage.empty(InternalTopic.OFFSETS.name(), new TopicId(new UUID(1, 1)))
                         .withPartition(0, state)));
     }
 }

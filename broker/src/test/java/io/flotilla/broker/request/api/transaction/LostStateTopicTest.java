@@ -3,7 +3,6 @@ package io.flotilla.broker.request.api.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
-import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
 import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
@@ -14,6 +13,7 @@ import io.flotilla.broker.peer.GrpcTransactionPeers;
 import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.SystemClock;
 import java.util.concurrent.CompletableFuture;
@@ -34,8 +34,7 @@ class LostStateTopicTest {
     private static CompletableFuture<Boolean> resolve(long revision) {
         MetadataImage image =
                 MetadataImage.EMPTY.withFeatureLevel(FeatureRange.TRANSACTIONS).withRevision(revision);
-        var locator = new CoordinatorLocator(
-                TransactionCoordinatorService.STATE_TOPIC, () -> image, (broker, listener) -> "");
+        var locator = new CoordinatorLocator(InternalTopic.TRANSACTION_STATE, () -> image, (broker, listener) -> "");
         var writes = new OpenWrites(
                 new ProducerIdAndEpoch(TransactionalProducerIds.of(1, 0), 0),
                 OpenWrites.UNKNOWN_NUMBER,

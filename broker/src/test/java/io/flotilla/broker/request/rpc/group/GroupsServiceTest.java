@@ -35,6 +35,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
@@ -87,7 +88,7 @@ class GroupsServiceTest {
     private final GrpcChannels toController = quorum.channels();
     private final List<MetadataImage> image = new ArrayList<>(List.of(MetadataImage.EMPTY));
     private final CoordinatorLocator places = new CoordinatorLocator(
-            GroupCoordinatorService.OFFSETS_TOPIC, this::image, (broker, listener) -> "client" + broker + ":9092");
+            InternalTopic.OFFSETS, this::image, (broker, listener) -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
             new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),
@@ -108,7 +109,7 @@ class GroupsServiceTest {
                             places,
                             (id, listener) -> "client" + id + ":9092"),
                     new InternalTopicCreator(
-                            GroupCoordinatorService.OFFSETS_TOPIC,
+                            InternalTopic.OFFSETS,
                             new GrpcControllerForwarder(
                                     loop,
                                     loop,

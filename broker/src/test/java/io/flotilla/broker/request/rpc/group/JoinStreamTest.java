@@ -21,6 +21,7 @@ import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.flotilla.proto.v1.JoinRequest;
@@ -46,7 +47,7 @@ class JoinStreamTest {
                                     clock,
                                     (partition, epoch) -> new ScriptedLog(),
                                     new CoordinatorLocator(
-                                            GroupCoordinatorService.OFFSETS_TOPIC,
+                                            InternalTopic.OFFSETS,
                                             () -> MetadataImage.EMPTY,
                                             (broker, listener) -> "")),
                             GroupSettings.defaults(),
