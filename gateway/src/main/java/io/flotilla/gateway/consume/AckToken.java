@@ -2,6 +2,7 @@ package io.flotilla.gateway.consume;
 
 import com.google.common.base.Utf8;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.Crc32c;
 import io.flotilla.proto.v1.CommitOffsetsRequest;

@@ -4,6 +4,7 @@ import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.consume.Delivery.Range;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.proto.v1.RecordAck;

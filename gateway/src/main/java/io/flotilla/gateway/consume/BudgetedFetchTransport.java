@@ -4,6 +4,8 @@ import io.flotilla.broker.request.network.MemoryPool.Lease;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.routing.Location;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.stream.ConsumeMemory;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;

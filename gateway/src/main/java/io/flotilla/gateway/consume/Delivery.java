@@ -3,6 +3,7 @@ package io.flotilla.gateway.consume;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.proto.v1.ConsumedRecord;

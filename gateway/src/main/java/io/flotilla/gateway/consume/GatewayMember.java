@@ -11,6 +11,8 @@ import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
 import io.flotilla.client.internal.group.PollDeadline;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.consume.Delivery.Range;
+import io.flotilla.gateway.stream.AbstractSession;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;

@@ -3,6 +3,11 @@ package io.flotilla.gateway.consume;
 import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.stream.AbstractSession;
+import io.flotilla.gateway.stream.ConsumeMemory;
+import io.flotilla.gateway.stream.ConsumeSession;
+import io.flotilla.gateway.stream.Limits;
+import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -112,7 +117,7 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
     }
 
     @Override
-    long advance(long now) {
+    protected long advance(long now) {
         GatewayMember current = member;
         if (current == null) {
             if (now >= deadlineNanos) {
@@ -232,7 +237,7 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
     }
 
     @Override
-    void onError(FlotillaError error) {
+    protected void onError(FlotillaError error) {
         if (failure == null) {
             failure = error;
         }
@@ -256,7 +261,7 @@ final class GroupSession extends AbstractSession<ConsumeResponse> implements Con
     }
 
     @Override
-    void releaseResources() {
+    protected void releaseResources() {
         sink.memory().release(subscriptionBytes);
         if (member != null) {
             member.close();

@@ -9,6 +9,10 @@ import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
 import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.stream.AbstractSession;
+import io.flotilla.gateway.stream.ConsumeMemory;
+import io.flotilla.gateway.stream.Limits;
+import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -195,7 +199,7 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
     }
 
     @Override
-    long advance(long now) {
+    protected long advance(long now) {
         RecordFeed records = feed;
         if (records == null) {
             return NEVER;
@@ -284,12 +288,12 @@ final class ReadSession extends AbstractSession<ReadResponse> implements RecordF
     }
 
     @Override
-    void onError(FlotillaError error) {
+    protected void onError(FlotillaError error) {
         close(error);
     }
 
     @Override
-    void releaseResources() {
+    protected void releaseResources() {
         if (feed != null) {
             feed.close();
         }

@@ -11,6 +11,8 @@ import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.stream.ConsumeMemory;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

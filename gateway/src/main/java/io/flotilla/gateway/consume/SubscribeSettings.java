@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.group.core.request.Subscription;
 import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
 import io.flotilla.client.internal.group.GroupSettings;
 import io.flotilla.client.internal.group.GroupSubscription;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.Position;

@@ -2,6 +2,7 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.client.internal.group.GroupPartition;
 import io.flotilla.gateway.consume.Delivery.Range;
+import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.Errors;

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.request.network.CallMemory;
-import io.flotilla.gateway.consume.ResponseSink;
+import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.StatusErrors;
 import io.grpc.Metadata;

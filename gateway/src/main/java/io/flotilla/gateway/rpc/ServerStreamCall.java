@@ -1,7 +1,7 @@
 package io.flotilla.gateway.rpc;
 
-import io.flotilla.gateway.consume.ResponseSink;
-import io.flotilla.gateway.consume.StreamSession;
+import io.flotilla.gateway.stream.ResponseSink;
+import io.flotilla.gateway.stream.StreamSession;
 import io.grpc.ServerCall;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;

@@ -2,11 +2,11 @@ package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.gateway.consume.ConsumeApi;
-import io.flotilla.gateway.consume.ConsumeSession;
 import io.flotilla.gateway.publish.PendingTransact;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
 import io.flotilla.gateway.queue.QueueApi;
+import io.flotilla.gateway.stream.ConsumeSession;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

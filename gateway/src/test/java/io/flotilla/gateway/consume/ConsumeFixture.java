@@ -17,6 +17,10 @@ import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.cluster.Transports;
+import io.flotilla.gateway.stream.ConsumeSession;
+import io.flotilla.gateway.stream.Limits;
+import io.flotilla.gateway.stream.ResponseSink;
+import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -39,16 +43,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /** A gateway on a manual loop and clock, with one topic of two partitions on an in-memory leader. */
-final class ConsumeFixture extends ManualLoop implements Transports {
+public final class ConsumeFixture extends ManualLoop implements Transports {
     static final String TOPIC = "orders";
-    static final TopicId TOPIC_ID = new TopicId(new UUID(1, 2));
+    public static final TopicId TOPIC_ID = new TopicId(new UUID(1, 2));
     private static final Endpoint BROKER = new Endpoint("localhost", 1);
 
-    final MemoryBudget budget = new MemoryBudget(64 << 20, 10_000, this);
+    public final MemoryBudget budget = new MemoryBudget(64 << 20, 10_000, this);
     final FakeLeader leader = new FakeLeader(this);
     final FakeCoordinator coordinator = new FakeCoordinator();
-    final GatewayContext context;
-    long peakBytes;
+    public final GatewayContext context;
+    public long peakBytes;
     List<String> watchedTopics = List.of();
 
     private final ConsumeApi api;
@@ -100,7 +104,7 @@ final class ConsumeFixture extends ManualLoop implements Transports {
         }
     }
 
-    ConsumeFixture() {
+    public ConsumeFixture() {
         createTopic(TOPIC_ID);
         TopicResolver topics = new TopicResolver(
                 () -> image,

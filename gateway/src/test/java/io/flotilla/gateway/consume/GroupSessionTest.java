@@ -2,6 +2,8 @@ package io.flotilla.gateway.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.gateway.stream.ConsumeSession;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.v1.ConsumeRequest;

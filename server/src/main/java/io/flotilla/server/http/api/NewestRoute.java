@@ -2,8 +2,8 @@ package io.flotilla.server.http.api;
 
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.gateway.consume.EncodedRecord;
-import io.flotilla.gateway.consume.ResponseSink;
-import io.flotilla.gateway.consume.StreamSession;
+import io.flotilla.gateway.stream.ResponseSink;
+import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.security.QuotaKey;

@@ -1,7 +1,7 @@
 package io.flotilla.server.http.api;
 
-import io.flotilla.gateway.consume.ResponseSink;
-import io.flotilla.gateway.consume.StreamSession;
+import io.flotilla.gateway.stream.ResponseSink;
+import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;

@@ -2,7 +2,7 @@ package io.flotilla.server.http.api;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.request.network.CallMemory;
-import io.flotilla.gateway.consume.ResponseSink;
+import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.server.http.Exchange;

@@ -1,11 +1,13 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.queue;
 
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
-import io.flotilla.gateway.queue.LeaderRanking;
-import io.flotilla.gateway.queue.QueueApi;
-import io.flotilla.gateway.queue.RecordAcknowledgement;
+import io.flotilla.gateway.stream.AbstractSession;
+import io.flotilla.gateway.stream.ConsumeMemory;
+import io.flotilla.gateway.stream.ConsumeSession;
+import io.flotilla.gateway.stream.Limits;
+import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -30,10 +32,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A ReceiveStream. It has one Receive in flight while fewer than {@code prefetch} records are outstanding, and any
- * number of Acknowledge requests beside it. Confined to the loop.
+ * Serves one ReceiveStream. It has one Receive in flight while fewer than {@code prefetch} records are outstanding, and
+ * any number of Acknowledge requests beside it. Confined to the loop.
  */
-final class QueueSession extends AbstractSession<ReceiveStreamResponse>
+public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         implements ConsumeSession<ReceiveStreamRequest> {
     private static final int PREFETCH_MAX = 10_000;
     private static final int RECEIVE_RECORDS_MAX = 1_000;
@@ -86,7 +88,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private boolean cancelled;
     private boolean releasing;
 
-    QueueSession(
+    public QueueSession(
             GatewayContext context,
             ConsumeMemory memory,
             ControlLoop loop,
@@ -211,7 +213,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     }
 
     @Override
-    long advance(long now) {
+    protected long advance(long now) {
         ReceiveRequest current = subscription;
         if (current == null) {
             if (now - sentNanos >= Limits.TIMEOUT_NANOS) {
@@ -394,7 +396,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     }
 
     @Override
-    void onError(FlotillaError error) {
+    protected void onError(FlotillaError error) {
         failure = failure == null ? error : failure;
         end();
     }
@@ -409,7 +411,7 @@ final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     }
 
     @Override
-    void releaseResources() {
+    protected void releaseResources() {
         if (receiving != null) {
             receiving.cancel(false);
         }

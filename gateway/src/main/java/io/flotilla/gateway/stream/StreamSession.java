@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.stream;
 
 /** The gateway's end of a Read or Consume stream. May be called from any thread. */
 public interface StreamSession {

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +11,10 @@ import io.flotilla.broker.request.api.kv.KvRouter;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.ManualLoop;
-import io.flotilla.gateway.kv.KvApi;
+import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.consume.ConsumeFixture;
+import io.flotilla.gateway.stream.ResponseSink;
+import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;

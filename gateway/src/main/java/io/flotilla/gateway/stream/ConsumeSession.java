@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.stream;
 
 /** The gateway's end of a Consume or ReceiveStream stream. May be called from any thread, but not concurrently. */
 public interface ConsumeSession<Q> extends StreamSession {

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.stream;
 
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
@@ -8,42 +8,42 @@ import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.Position;
 import java.util.concurrent.TimeUnit;
 
-/** The checks that Read and Consume share. They throw FlotillaException. */
-final class Limits {
-    static final int RESPONSE_RECORDS_MAX = 10_000;
+/** The checks that all streams share. They throw FlotillaException. */
+public final class Limits {
+    public static final int RESPONSE_RECORDS_MAX = 10_000;
 
     /** For the first request, topic and offset lookups, joining and commits. */
-    static final long TIMEOUT_MS = 30_000;
+    public static final long TIMEOUT_MS = 30_000;
 
-    static final long TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS);
-    static final Backoff.Limits RETRY_BACKOFF = new Backoff.Limits(50, 1_000);
+    public static final long TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS);
+    public static final Backoff.Limits RETRY_BACKOFF = new Backoff.Limits(50, 1_000);
 
     private Limits() {}
 
-    static int messageBytes(int requested) {
+    public static int messageBytes(int requested) {
         return inRange("max_message_bytes", requested, 1 << 10, Integer.MAX_VALUE, 4 << 20);
     }
 
-    static int inRange(String field, int value, int min, int max, int whenZero) {
+    public static int inRange(String field, int value, int min, int max, int whenZero) {
         if (value != 0 && (value < min || value > max)) {
             throw invalid(field + " is " + value + "; use " + min + " to " + max + ", or 0 for " + whenZero);
         }
         return value == 0 ? whenZero : value;
     }
 
-    static void requireNotNegative(String field, long value) {
+    public static void requireNotNegative(String field, long value) {
         if (value < 0) {
             throw invalid(field + " is " + value + "; it must be at least 0");
         }
     }
 
-    static void requireKnownPosition(int position) {
+    public static void requireKnownPosition(int position) {
         if (Position.forNumber(position) == null) {
             throw invalid("position " + position + " is unknown; use POSITION_EARLIEST or POSITION_LATEST");
         }
     }
 
-    static boolean isReadCommitted(int isolationLevel) {
+    public static boolean isReadCommitted(int isolationLevel) {
         if (IsolationLevel.forNumber(isolationLevel) == null) {
             throw invalid("isolation_level " + isolationLevel + " is unknown; use ISOLATION_LEVEL_READ_COMMITTED or"
                     + " ISOLATION_LEVEL_READ_UNCOMMITTED");
@@ -51,18 +51,18 @@ final class Limits {
         return isolationLevel != IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED_VALUE;
     }
 
-    static FlotillaException invalid(String message) {
+    public static FlotillaException invalid(String message) {
         return error(ErrorCode.INVALID_REQUEST, message);
     }
 
-    static FlotillaException tooLarge(String what, int bytes, int messageBytesMax) {
+    public static FlotillaException tooLarge(String what, int bytes, int messageBytesMax) {
         return error(
                 ErrorCode.MESSAGE_TOO_LARGE,
                 what + " needs a response of " + bytes + " bytes, max_message_bytes is " + messageBytesMax
                         + "; raise it and the client's receive limit");
     }
 
-    static FlotillaException error(ErrorCode code, String message) {
+    public static FlotillaException error(ErrorCode code, String message) {
         return FlotillaError.notApplied(code, message).exception();
     }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.stream;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.request.network.MemoryPool.Lease;
@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
  * Runs one stream on a shared loop. Every task is followed by {@link #advance}, and an exception in either ends only
  * this stream.
  */
-abstract class AbstractSession<R> implements StreamSession {
-    static final long NEVER = Long.MAX_VALUE;
+public abstract class AbstractSession<R> implements StreamSession {
+    public static final long NEVER = Long.MAX_VALUE;
 
     private static final Logger LOG = LoggerFactory.getLogger(AbstractSession.class);
 
@@ -36,12 +36,12 @@ abstract class AbstractSession<R> implements StreamSession {
     private static final int FETCHED_PARTITION_BYTES = 1_536;
     private static final int ROUTED_PARTITION_BYTES = 192;
 
-    final GatewayContext context;
-    final ConsumeMemory memory;
-    final CallContext caller;
-    final ResponseSink<R> sink;
+    public final GatewayContext context;
+    public final ConsumeMemory memory;
+    public final CallContext caller;
+    public final ResponseSink<R> sink;
 
-    final ControlLoop loop;
+    protected final ControlLoop loop;
     private final Lease state;
     private final Map<String, TopicId> requiredTopics = new TreeMap<>();
     private long checkedRevision = -1;
@@ -50,7 +50,7 @@ abstract class AbstractSession<R> implements StreamSession {
     private boolean advanceQueued;
     private boolean closed;
 
-    AbstractSession(
+    protected AbstractSession(
             GatewayContext context, ConsumeMemory memory, ControlLoop loop, CallContext caller, ResponseSink<R> sink) {
         this.context = context;
         this.memory = memory;
@@ -61,24 +61,24 @@ abstract class AbstractSession<R> implements StreamSession {
     }
 
     /** Sends at most one response with records; returns nanoseconds until the next timed work. */
-    abstract long advance(long now);
+    protected abstract long advance(long now);
 
     /** Handles a FlotillaException from a task or from {@link #advance}; must lead to {@link #close}. */
-    abstract void onError(FlotillaError error);
+    protected abstract void onError(FlotillaError error);
 
-    abstract void releaseResources();
+    protected abstract void releaseResources();
 
     @Override
     public final void onReady() {
         wake();
     }
 
-    final void wake() {
+    public final void wake() {
         execute(() -> {});
     }
 
     /** Runs a task on the loop, or drops it if the stream has ended. Thread-safe. */
-    final void execute(Runnable task) {
+    public final void execute(Runnable task) {
         loop.execute(() -> {
             run(task);
             if (!advanceQueued && !closed) {
@@ -115,12 +115,12 @@ abstract class AbstractSession<R> implements StreamSession {
     }
 
     /** Retries for {@link Limits#TIMEOUT_MS} from now, or until the stream ends. */
-    final Retrier retrier() {
+    public final Retrier retrier() {
         return new Retrier(context, loop, context.clock().nanos() + Limits.TIMEOUT_NANOS, () -> closed);
     }
 
     /** Looks up a topic that must exist for as long as the stream does, and continues on the loop. */
-    final void requireTopic(String name, int partition, Consumer<TopicImage> then) {
+    protected final void requireTopic(String name, int partition, Consumer<TopicImage> then) {
         var unused = context.topics()
                 .resolve(
                         name,
@@ -138,7 +138,7 @@ abstract class AbstractSession<R> implements StreamSession {
                 }));
     }
 
-    final void checkRequiredTopics() {
+    protected final void checkRequiredTopics() {
         long revision = context.image().get().revision();
         if (revision == checkedRevision) {
             return;
@@ -152,7 +152,7 @@ abstract class AbstractSession<R> implements StreamSession {
         });
     }
 
-    final FlotillaException deleted(String topic) {
+    protected final FlotillaException deleted(String topic) {
         return currentTopic(topic).isEmpty()
                 ? Limits.error(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '" + topic + "' was deleted")
                 : Limits.error(
@@ -160,17 +160,17 @@ abstract class AbstractSession<R> implements StreamSession {
                         "topic '" + topic + "' was deleted and recreated; open a new stream without its old offsets");
     }
 
-    final Optional<TopicImage> currentTopic(String name) {
+    public final Optional<TopicImage> currentTopic(String name) {
         return context.image().get().topics().named(name);
     }
 
     /** Reserves memory for the stream's state before it is allocated; throws OVERLOADED if there is not enough. */
-    final void reserveState(int partitions, Collection<String> topics) {
+    public final void reserveState(int partitions, Collection<String> topics) {
         reserveStateBytes((long) partitions * FETCHED_PARTITION_BYTES, topics);
     }
 
     /** As {@link #reserveState}, for a stream that knows the size of its own state. */
-    final void reserveStateBytes(long ownBytes, Collection<String> topics) {
+    protected final void reserveStateBytes(long ownBytes, Collection<String> topics) {
         long bytes = STREAM_BYTES + ownBytes;
         for (String name : topics) {
             long routed =
@@ -192,7 +192,7 @@ abstract class AbstractSession<R> implements StreamSession {
     }
 
     /** Ends the stream, successfully if there is no error. */
-    final void close(@Nullable FlotillaError error) {
+    protected final void close(@Nullable FlotillaError error) {
         closed = true;
         timer.cancel();
         sink.memory().release(state.bytes());

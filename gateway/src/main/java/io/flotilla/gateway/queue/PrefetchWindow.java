@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.queue;
 
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.model.id.PartitionId;

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.stream;
 
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.model.error.FlotillaError;

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

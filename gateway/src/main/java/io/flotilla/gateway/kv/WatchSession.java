@@ -1,11 +1,13 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.kv;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.request.network.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
-import io.flotilla.gateway.kv.KvApi;
+import io.flotilla.gateway.stream.AbstractSession;
+import io.flotilla.gateway.stream.ConsumeMemory;
+import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.StatusErrors;
@@ -27,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * repeats a request. A large response has a lease from before it is requested until the memory budget has room to send
  * it. Confined to the loop.
  */
-final class WatchSession extends AbstractSession<WatchKeysResponse> {
+public final class WatchSession extends AbstractSession<WatchKeysResponse> {
     /** A small poll, and the request. */
     private static final int STATE_BYTES = 8 << 10;
 
@@ -48,7 +50,7 @@ final class WatchSession extends AbstractSession<WatchKeysResponse> {
     private @Nullable Lease lease;
     private @Nullable WatchKeysResponse unsent;
 
-    WatchSession(
+    public WatchSession(
             GatewayContext context,
             ConsumeMemory memory,
             ControlLoop loop,
@@ -65,14 +67,14 @@ final class WatchSession extends AbstractSession<WatchKeysResponse> {
         this.snapshotKey = request.hasAfterRevision() ? null : "";
     }
 
-    void start() {
+    public void start() {
         kv.check(request, caller);
         reserveStateBytes(STATE_BYTES, List.of());
         more = snapshotKey == null; // the first response does not wait for a change
     }
 
     @Override
-    long advance(long now) {
+    protected long advance(long now) {
         if (unsent != null) {
             if (!kv.maySend(unsent)) {
                 return KvApi.MEMORY_RETRY_NANOS;
@@ -167,12 +169,12 @@ final class WatchSession extends AbstractSession<WatchKeysResponse> {
     }
 
     @Override
-    void onError(FlotillaError error) {
+    protected void onError(FlotillaError error) {
         close(error);
     }
 
     @Override
-    void releaseResources() {
+    protected void releaseResources() {
         unsent = null;
         if (lease != null) {
             Lease held = lease;

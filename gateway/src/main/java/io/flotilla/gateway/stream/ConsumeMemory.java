@@ -1,10 +1,10 @@
-package io.flotilla.gateway.consume;
+package io.flotilla.gateway.stream;
 
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.network.MemoryPool;
 
 /**
- * The shares of the node's memory budget for all Read and Consume streams. Thread-safe.
+ * The shares of the node's memory budget for all streams that deliver to clients. Thread-safe.
  *
  * @param state caps the state of streams and their partitions, which is charged to their connections
  * @param polls the responses of long polls; a stream never waits for this pool
@@ -12,14 +12,14 @@ import io.flotilla.broker.request.network.MemoryPool;
  * @param decompression decompressed batches; a separate pool, since streams wait for it while holding fetch leases
  * @param watches large responses of key watches, from their request until they are sent
  */
-record ConsumeMemory(
+public record ConsumeMemory(
         MemoryBudget budget,
         MemoryPool state,
         MemoryPool polls,
         MemoryPool fetches,
         MemoryPool decompression,
         MemoryPool watches) {
-    static ConsumeMemory of(MemoryBudget budget) {
+    public static ConsumeMemory of(MemoryBudget budget) {
         long limit = budget.limitBytes();
         return new ConsumeMemory(
                 budget,
