@@ -79,7 +79,7 @@ public final class Admin implements AutoCloseable {
         this.calls = new AdminCalls(
                 engine.channels(),
                 client.bootstrap(),
-                new AdminCalls.Timeouts(config.apiTimeoutMs(), client.requestTimeoutMs(), client.retries()),
+                new AdminCalls.Timeouts(config.apiTimeoutMs(), client.requestTimeoutMs(), client.retryBackoff()),
                 ClientWiring.clock(),
                 ClientWiring.random());
         this.quorum = new QuorumAdmin(new QuorumCalls(calls), ClientWiring.clock());
@@ -90,7 +90,10 @@ public final class Admin implements AutoCloseable {
         this.security = new SecurityAdmin(calls);
         this.metadata = engine.metadata(random);
         this.lookup = new OffsetLookup(
-                metadata, engine.fetches(/* checkCrcs= */ false, /* readCommitted= */ false), client.retries(), random);
+                metadata,
+                engine.fetches(/* checkCrcs= */ false, /* readCommitted= */ false),
+                client.retryBackoff(),
+                random);
         this.queries = new OffsetQueries(engine.loop(), lookup, config.apiTimeoutMs());
         engine.start();
     }

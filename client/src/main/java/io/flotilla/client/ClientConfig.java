@@ -3,6 +3,7 @@ package io.flotilla.client;
 import io.flotilla.client.internal.config.ConfigValues;
 import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff.Limits;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -58,6 +59,14 @@ public record ClientConfig(
             Backoff.Limits retries,
             Backoff.Limits reconnects) {
         this(bootstrap, clientId, requestTimeoutMs, retries, reconnects, SecurityConfig.PLAINTEXT);
+    }
+
+    Limits retryBackoff() {
+        return new Limits(retries.firstMs(), retries.longestMs());
+    }
+
+    Limits reconnectBackoff() {
+        return new Limits(reconnects.firstMs(), reconnects.longestMs());
     }
 
     /** Returns the common keys and the given client-specific keys, with their defaults. */

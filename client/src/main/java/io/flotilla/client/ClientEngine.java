@@ -49,7 +49,10 @@ final class ClientEngine {
     /** Creates a metadata follower that tracks no topics yet. */
     MetadataFollower metadata(RandomGenerator random) {
         return new MetadataFollower(
-                new GrpcWatchTransport(network.channels(), loop), config.bootstrap(), config.reconnects(), random);
+                new GrpcWatchTransport(network.channels(), loop),
+                config.bootstrap(),
+                config.reconnectBackoff(),
+                random);
     }
 
     /** The brokers in the metadata, then the bootstrap servers. Loop thread only. */
@@ -77,7 +80,7 @@ final class ClientEngine {
         var transport = new GrpcTransactionTransport(network.channels(), loop, settings);
         return new TransactionManager(
                 settings.id(),
-                config.retries(),
+                config.retryBackoff(),
                 new TransactionManager.Ports(
                         transport,
                         metadata::findLiveBootstrapServer,

@@ -92,7 +92,7 @@ public record ConsumerConfig(
                 values.integer(FETCH_MAX_WAIT_MS, 0),
                 ResetPolicy.valueOf(reset.toUpperCase(Locale.ROOT)),
                 client.requestTimeoutMs(),
-                new FetchSettings.Pauses(client.retries(), client.reconnects()),
+                new FetchSettings.Pauses(client.retryBackoff(), client.reconnectBackoff()),
                 values.text(CLIENT_RACK));
         return new ConsumerConfig(
                 client,
@@ -128,7 +128,7 @@ public record ConsumerConfig(
                                 : values.choice(GROUP_REMOTE_ASSIGNOR, List.of("uniform", "range"))),
                 autoCommit ? Optional.of(intervalMs) : Optional.empty(),
                 values.integer(MAX_POLL_INTERVAL_MS, 1),
-                client.retries()));
+                client.retryBackoff()));
     }
 
     /** Returns every supported key with its default. */

@@ -41,7 +41,7 @@ final class ConsumerCore {
         RandomGenerator random = ClientWiring.random();
         MetadataFollower metadata = engine.metadata(random);
         FetchTransport transport = engine.fetches(config.checkCrcs(), config.readCommitted());
-        this.lookup = new OffsetLookup(metadata, transport, config.client().retries(), random);
+        this.lookup = new OffsetLookup(metadata, transport, config.client().retryBackoff(), random);
         this.fetcher = new Fetcher(config.settings(), new Fetcher.Ports(metadata, transport, buffer, lookup, random));
         this.polls = new PollDeadline(
                 config.group().map(GroupSettings::pollIntervalMsMax).orElse(0) * MS);

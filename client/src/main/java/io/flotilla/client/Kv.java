@@ -1,13 +1,13 @@
 package io.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.rpc.KvCalls;
 import io.flotilla.client.internal.rpc.TransportWiring;
 import io.flotilla.client.internal.rpc.TxnBatcher;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.DescribeStoreRequest;
 import io.flotilla.proto.v1.DescribeStoreResponse;
@@ -82,7 +82,7 @@ public final class Kv implements AutoCloseable {
         this.calls = new KvCalls(
                 network.channels(),
                 parsed.client().bootstrap(),
-                () -> new Backoff(parsed.client().retries(), ClientWiring.random()),
+                () -> new Backoff(parsed.client().retryBackoff(), ClientWiring.random()::nextDouble),
                 clock,
                 ClientWiring.random().nextInt());
         this.batcher = new TxnBatcher(calls, clock);

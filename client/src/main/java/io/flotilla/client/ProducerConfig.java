@@ -179,6 +179,9 @@ public record ProducerConfig(
                     + " must be at least linger.ms + request.timeout.ms = " + leastMs);
         }
         return new ProducerSettings.Timing(
-                Math.max(deliveryMs, leastMs), client.requestTimeoutMs(), client.retries(), client.reconnects());
+                Math.max(deliveryMs, leastMs),
+                client.requestTimeoutMs(),
+                client.retryBackoff(),
+                client.reconnectBackoff());
     }
 }

@@ -1,7 +1,6 @@
 package io.flotilla.client;
 
 import io.flotilla.client.internal.loop.ClientLoop;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.TopicView;
@@ -9,6 +8,7 @@ import io.flotilla.client.internal.rpc.GrpcQueueStream;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.QueueSubscription;
 import io.flotilla.proto.v1.ReceiveStreamRequest;
@@ -88,8 +88,8 @@ final class QueueConsumerCore implements ClientLoop.Body {
         this.apiTimeoutNanos = apiTimeoutNanos;
         this.engine = new ClientEngine("flotilla-queue-consumer", config, this);
         this.metadata = engine.metadata(random);
-        this.reconnects = new Backoff(config.reconnects(), random);
-        this.retries = new Backoff(config.retries(), random);
+        this.reconnects = new Backoff(config.reconnectBackoff(), random::nextDouble);
+        this.retries = new Backoff(config.retryBackoff(), random::nextDouble);
         this.nextBroker = random.nextInt();
         this.connectNanos = clock.nanos();
         this.resendNanos = connectNanos;

@@ -1,10 +1,10 @@
 package io.flotilla.gateway.cluster;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -77,7 +77,7 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
                 fail(error.code(), error.message());
             } else {
                 lastError = "; the last error was " + error.code() + ": " + error.message();
-                backoff = backoff == null ? new Backoff(BACKOFF, context.newRandom()) : backoff;
+                backoff = backoff == null ? new Backoff(BACKOFF, context.newRandom()::nextDouble) : backoff;
                 loop.after(backoff.nextNanos(), this::send);
             }
         }

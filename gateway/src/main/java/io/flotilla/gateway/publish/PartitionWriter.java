@@ -1,7 +1,6 @@
 package io.flotilla.gateway.publish;
 
 import io.flotilla.client.internal.batch.ProduceTransport;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -11,6 +10,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.SparseSequence;
+import io.flotilla.model.retry.Backoff;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ final class PartitionWriter {
         this.partition = partition;
         this.producerId = producerId;
         this.transactionalId = transactionalId;
-        this.backoff = new Backoff(BACKOFF, random);
+        this.backoff = new Backoff(BACKOFF, random::nextDouble);
         this.progressNanos = context.clock().nanos();
     }
 

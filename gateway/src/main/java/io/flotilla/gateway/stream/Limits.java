@@ -1,9 +1,9 @@
 package io.flotilla.gateway.stream;
 
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.Position;
 import java.util.concurrent.TimeUnit;

@@ -3,8 +3,8 @@ package io.flotilla.broker.coordinator.share;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import java.util.ArrayDeque;
@@ -40,7 +40,7 @@ final class ShareStateWriter {
 
     private List<Waiter> waitingForCurrent = new ArrayList<>();
     private List<Waiter> waitingForNext = new ArrayList<>();
-    private Backoff backoff = Backoff.fast();
+    private final Backoff backoff = new Backoff(Backoff.FAST);
     private long lingerUntilNanos = NEVER;
     private long startedNanos;
     private boolean coordinatorFull;
@@ -112,7 +112,7 @@ final class ShareStateWriter {
 
     private void onWritten(ShareResponse response) {
         writes.remove();
-        backoff = backoff.afterSuccess();
+        backoff.reset();
         coordinatorFull = response.getWritten().getFull();
         if (writes.isEmpty()) {
             List<Waiter> committed = waitingForCurrent;
@@ -125,8 +125,7 @@ final class ShareStateWriter {
 
     private void onFailure(FlotillaError error) {
         if (error.code().mayPass() && context.ports.clock().nanos() - startedNanos < TIMEOUT_NANOS) {
-            backoff = backoff.afterFailure();
-            context.loop.after(backoff.waitNanos(), this::send);
+            context.loop.after(backoff.nextNanos(), this::send);
         } else {
             onFenced.accept(ShareErrors.unloaded(error.message()));
         }

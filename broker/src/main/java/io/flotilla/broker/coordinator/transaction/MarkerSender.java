@@ -5,12 +5,12 @@ import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.peer.TransactionPeers;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.internal.v1.WriteMarkersRequest;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 
 /** Sends the markers of ended transactions to their participants, and retries until all are committed. Thread-safe. */
 public final class MarkerSender {
-    private static final Backoff BACKOFF = new Backoff(20_000_000L, 1_000_000_000L, 0);
+    private static final Backoff.Limits BACKOFF = new Backoff.Limits(20, 1_000);
     private static final int DELETED = Integer.MIN_VALUE;
 
     private final TransactionPeers peers;
@@ -47,7 +47,7 @@ public final class MarkerSender {
      */
     void send(EndedTransaction ended, int coordinatorEpoch, BooleanSupplier wanted, Runnable onCommitted) {
         new Delivery(ended, coordinatorEpoch, wanted, onCommitted)
-                .send(ended.transaction().participants(), BACKOFF);
+                .send(ended.transaction().participants(), new Backoff(BACKOFF));
     }
 
     private final class Delivery {
@@ -78,7 +78,8 @@ public final class MarkerSender {
                         .orElse(PartitionState.NO_LEADER);
                 byBroker.merge(leader, Participants.ofGroup(group), Participants::plus);
             }
-            byBroker.forEach((broker, some) -> send(broker, some, backoff));
+            byBroker.forEach(
+                    (broker, some) -> send(broker, some, byBroker.size() == 1 ? backoff : new Backoff(BACKOFF)));
         }
 
         /** A partition that is missing from older metadata than the transaction's may be new instead of deleted. */
@@ -108,7 +109,7 @@ public final class MarkerSender {
             if (missing.addAndGet(failed.size() - sent.size()) == 0) {
                 onCommitted.run();
             } else if (!failed.isEmpty() && wanted.getAsBoolean()) {
-                timers.after(backoff.waitNanos(), () -> send(failed, backoff.afterFailure()));
+                timers.after(backoff.nextNanos(), () -> send(failed, backoff));
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.flotilla.broker.membership.metadata;
 
+import io.flotilla.model.retry.Backoff;
+
 /**
  * The endpoints and timeouts of a metadata follower.
  *
@@ -7,7 +9,7 @@ package io.flotilla.broker.membership.metadata;
  * @param backoff between attempts
  * @param silenceNanosMax the idle timeout of a stream; several of the feed's progress intervals
  */
-public record FollowerSettings(KnownVoters voters, Backoff backoff, long silenceNanosMax) {
+public record FollowerSettings(KnownVoters voters, Backoff.Limits backoff, long silenceNanosMax) {
     private static final long SILENCE_NANOS = 2_000_000_000L;
 
     public FollowerSettings {
@@ -18,6 +20,6 @@ public record FollowerSettings(KnownVoters voters, Backoff backoff, long silence
 
     /** 20 to 200 ms of backoff, and an idle timeout of two seconds. */
     public static FollowerSettings of(KnownVoters voters) {
-        return new FollowerSettings(voters, Backoff.fast(), SILENCE_NANOS);
+        return new FollowerSettings(voters, Backoff.FAST, SILENCE_NANOS);
     }
 }

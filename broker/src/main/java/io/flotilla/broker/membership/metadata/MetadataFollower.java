@@ -10,6 +10,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.retry.Backoff;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +38,7 @@ public final class MetadataFollower {
     private final FollowerSettings settings;
     private final AppliedMetadata applied;
     private final FollowerEvents events;
-    private Backoff backoff;
+    private final Backoff backoff;
     private FeedAssembly assembly = new FeedAssembly(MetadataImage.EMPTY);
     private MetadataFeed.@Nullable Stream stream;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
@@ -71,7 +72,7 @@ public final class MetadataFollower {
         this.settings = settings;
         this.applied = applied;
         this.events = events;
-        this.backoff = settings.backoff();
+        this.backoff = new Backoff(settings.backoff());
         this.followed = settings.voters().candidates().get(0);
     }
 
@@ -124,7 +125,7 @@ public final class MetadataFollower {
         receivedMessage = true;
         if (backoff.failures() > 0) {
             LOG.info("Fetching metadata from {}", followed);
-            backoff = backoff.afterSuccess();
+            backoff.reset();
             report.cancel();
             reasons.clear();
             inOutage = false;
@@ -213,8 +214,7 @@ public final class MetadataFollower {
             nodes = settings.voters().withBootstrap();
         }
         followed = nodes.get((nodes.indexOf(followed) + 1) % nodes.size());
-        timer = loop.after(backoff.waitNanos(), this::connect);
-        backoff = backoff.afterFailure();
+        timer = loop.after(backoff.nextNanos(), this::connect);
     }
 
     /** @param outageSeconds how long the outage will have lasted by then */

@@ -2,7 +2,6 @@ package io.flotilla.broker.membership.registration;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.AppliedMetadata;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.membership.registration.ControllerClient.Heartbeat;
 import io.flotilla.broker.membership.registration.ControllerClient.HeartbeatResult;
 import io.flotilla.broker.membership.registration.ControllerClient.Registered;
@@ -15,6 +14,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.BrokerHealth;
@@ -48,7 +48,7 @@ public final class BrokerLifecycle {
     private final CompletableFuture<Registered> registered = new CompletableFuture<>();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Boolean> mayStop = new CompletableFuture<>();
-    private Backoff backoff;
+    private final Backoff backoff;
     /** The timer of the next registration attempt. */
     private ControlLoop.Timer nextAttempt = ControlLoop.Timer.NONE;
 
@@ -82,7 +82,7 @@ public final class BrokerLifecycle {
         this.registration = registration;
         this.settings = settings;
         this.events = events;
-        this.backoff = settings.backoff();
+        this.backoff = new Backoff(settings.backoff());
         this.session = new HeartbeatSession(
                 ports.loop(), ports.clock(), ports.controller(), settings, new HeartbeatSession.Handler() {
                     @Override
@@ -239,8 +239,7 @@ public final class BrokerLifecycle {
         }
         reportWait(error);
         pendingRetry = request;
-        nextAttempt = ports.loop().after(backoff.waitNanos(), () -> register(request));
-        backoff = backoff.afterFailure();
+        nextAttempt = ports.loop().after(backoff.nextNanos(), () -> register(request));
     }
 
     /** Logs the first failure, and then one every ten seconds. */

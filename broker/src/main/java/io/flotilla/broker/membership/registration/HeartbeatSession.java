@@ -1,7 +1,6 @@
 package io.flotilla.broker.membership.registration;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.membership.registration.ControllerClient.Heartbeat;
 import io.flotilla.broker.membership.registration.ControllerClient.HeartbeatResult;
 import io.flotilla.broker.membership.registration.ControllerClient.HeartbeatSink;
@@ -9,6 +8,7 @@ import io.flotilla.broker.membership.registration.ControllerClient.HeartbeatStre
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,7 +26,7 @@ final class HeartbeatSession {
     private final ControllerClient controller;
     private final LifecycleSettings settings;
     private final Handler handler;
-    private Backoff backoff;
+    private final Backoff backoff;
     private @Nullable HeartbeatStream stream;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
     /** Increases with every stream, so that late events of earlier streams are ignored. */
@@ -50,7 +50,7 @@ final class HeartbeatSession {
         this.controller = controller;
         this.settings = settings;
         this.handler = handler;
-        this.backoff = settings.backoff();
+        this.backoff = new Backoff(settings.backoff());
         this.heardAtNanos = clock.nanos();
     }
 
@@ -141,7 +141,7 @@ final class HeartbeatSession {
             heardAtNanos = clock.nanos();
             if (backoff.failures() > 0 && stream != null) {
                 LOG.info("Sending heartbeats to the controller at {}", stream.controller());
-                backoff = backoff.afterSuccess();
+                backoff.reset();
             }
         }
         handler.onResponse(result);
@@ -165,12 +165,11 @@ final class HeartbeatSession {
 
     private void openLater() {
         long streamGeneration = generation;
-        timer = loop.after(backoff.waitNanos(), () -> {
+        timer = loop.after(backoff.nextNanos(), () -> {
             if (streamGeneration == generation) {
                 open();
             }
         });
-        backoff = backoff.afterFailure();
     }
 
     private void drop() {

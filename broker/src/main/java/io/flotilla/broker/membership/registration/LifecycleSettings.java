@@ -1,6 +1,6 @@
 package io.flotilla.broker.membership.registration;
 
-import io.flotilla.broker.membership.metadata.Backoff;
+import io.flotilla.model.retry.Backoff;
 
 /**
  * The timeouts of registration, heartbeats and controlled shutdown.
@@ -18,7 +18,7 @@ public record LifecycleSettings(
         long duplicateNanosMax,
         long drainNanosMax,
         long shutdownNanosMax,
-        Backoff backoff) {
+        Backoff.Limits backoff) {
     private static final long MS = 1_000_000L;
 
     public LifecycleSettings {
@@ -48,6 +48,6 @@ public record LifecycleSettings(
                 10 * sessionMs * MS,
                 1_500 * MS,
                 30_000 * MS,
-                Backoff.fast());
+                Backoff.FAST);
     }
 }

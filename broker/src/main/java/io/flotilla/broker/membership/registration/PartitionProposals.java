@@ -1,7 +1,6 @@
 package io.flotilla.broker.membership.registration;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.replication.isr.IsrProposal;
 import io.flotilla.broker.replication.isr.ProposalOutcome;
 import io.flotilla.broker.replication.partition.context.IsrProposer;
@@ -10,6 +9,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -44,7 +44,7 @@ public final class PartitionProposals implements IsrProposer {
     private final LongSupplier brokerEpoch;
     private final Supplier<MetadataImage> applied;
     private final Map<PartitionId, Waiting> waiting = new LinkedHashMap<>();
-    private Backoff backoff = Backoff.fast();
+    private final Backoff backoff = new Backoff(Backoff.FAST);
     private boolean busy;
     /** Proposals in the next request, from FIRST_BATCH_MAX to BATCH_MAX. */
     private int batchMax = FIRST_BATCH_MAX;
@@ -101,7 +101,7 @@ public final class PartitionProposals implements IsrProposer {
                 .propose(epoch, proposals)
                 .whenComplete((results, failure) -> loop.execute(() -> {
                     if (failure == null) {
-                        backoff = backoff.afterSuccess();
+                        backoff.reset();
                         onResults(batch, results);
                         batchMax = Math.min(2 * batchMax, BATCH_MAX);
                         sendAgain(0);
@@ -161,8 +161,7 @@ public final class PartitionProposals implements IsrProposer {
 
     private void failed(Map<PartitionId, Waiting> batch, FlotillaError error) {
         LOG.debug("{} proposals failed: {}", batch.size(), error);
-        long wait = backoff.waitNanos();
-        backoff = backoff.afterFailure();
+        long wait = backoff.nextNanos();
         if (error.outcome() == Outcome.NOT_APPLIED && error.code() == ErrorCode.NOT_CONTROLLER) {
             // Definitely not applied: retry at the next node, unless the partition has a later proposal.
             batch.forEach((partition, one) -> {

@@ -1,10 +1,10 @@
 package io.flotilla.broker.membership.registration;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.membership.registration.ControllerClient.ProducerIdBlock;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -24,7 +24,7 @@ public final class ProducerIds {
     private final ControllerClient controller;
     private final LongSupplier brokerEpoch;
     private final Queue<CompletableFuture<Long>> waiting = new ArrayDeque<>();
-    private Backoff backoff = Backoff.fast();
+    private final Backoff backoff = new Backoff(Backoff.FAST);
     /** Next id of the block; at most end. */
     private long next;
 
@@ -89,7 +89,7 @@ public final class ProducerIds {
     }
 
     private void onBlock(ProducerIdBlock block) {
-        backoff = backoff.afterSuccess();
+        backoff.reset();
         requestInFlight = false;
         next = block.first();
         end = block.first() + block.count();
@@ -97,10 +97,9 @@ public final class ProducerIds {
     }
 
     private void retryLater() {
-        loop.after(backoff.waitNanos(), () -> {
+        loop.after(backoff.nextNanos(), () -> {
             requestInFlight = false;
             serve();
         });
-        backoff = backoff.afterFailure();
     }
 }

@@ -2,13 +2,13 @@ package io.flotilla.broker.peer.controller;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AdministerRequest;
@@ -176,7 +176,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
         private final LongFunction<CompletionStage<P>> call;
 
         private final long untilNanos;
-        private Backoff backoff = Backoff.fast();
+        private final Backoff backoff = new Backoff(Backoff.FAST);
         private boolean mayBeApplied;
         private String lastFailure = "no attempt was made";
 
@@ -208,8 +208,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
                 result.completeExceptionally(error.exception());
                 return;
             }
-            long waitNanos = Math.min(backoff.waitNanos(), Math.max(0, untilNanos - clock.nanos()));
-            backoff = backoff.afterFailure();
+            long waitNanos = Math.min(backoff.nextNanos(), Math.max(0, untilNanos - clock.nanos()));
             loop.after(waitNanos, this::attempt);
         }
 

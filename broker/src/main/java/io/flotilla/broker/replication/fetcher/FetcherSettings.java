@@ -1,7 +1,7 @@
 package io.flotilla.broker.replication.fetcher;
 
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.model.error.Invariant;
+import io.flotilla.model.retry.Backoff;
 
 /**
  * Flow control and timeouts of a follower's replica streams.
@@ -14,7 +14,7 @@ import io.flotilla.model.error.Invariant;
  * @param backoff between attempts to open a stream
  */
 public record FetcherSettings(
-        long creditBytes, long heartbeatNanos, long silenceNanosMax, long openNanosMax, Backoff backoff) {
+        long creditBytes, long heartbeatNanos, long silenceNanosMax, long openNanosMax, Backoff.Limits backoff) {
     private static final long MS = 1_000_000L;
 
     public FetcherSettings {
@@ -33,6 +33,6 @@ public record FetcherSettings(
 
     /** 16 MiB of credit, 500 ms heartbeats, a 2 s idle timeout, a 10 s open timeout, and 20 to 500 ms of backoff. */
     public static FetcherSettings defaults() {
-        return new FetcherSettings(16L << 20, 500 * MS, 2_000 * MS, 10_000 * MS, new Backoff(20 * MS, 500 * MS, 0));
+        return new FetcherSettings(16L << 20, 500 * MS, 2_000 * MS, 10_000 * MS, new Backoff.Limits(20, 500));
     }
 }

@@ -1,12 +1,12 @@
 package io.flotilla.broker.replication.fetcher;
 
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.replication.fetcher.ReplicaFetcher.FetcherContext;
 import io.flotilla.broker.replication.partition.replication.ReceivedResponse;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.retry.Backoff;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,7 +39,7 @@ final class LeaderStream {
     private boolean removed;
 
     // The following fields are confined to the control loop.
-    private Backoff backoff;
+    private final Backoff backoff;
     /** Whether a reconnect is scheduled. */
     private boolean retrying;
     /** Whether a tick is scheduled. */
@@ -51,7 +51,7 @@ final class LeaderStream {
         this.leaderId = leaderId;
         this.context = context;
         this.removeFromFetcher = removeFromFetcher;
-        this.backoff = context.settings().backoff();
+        this.backoff = new Backoff(context.settings().backoff());
     }
 
     /** Returns false if this stream has been removed, so that the request needs a new one. */
@@ -145,11 +145,10 @@ final class LeaderStream {
             return;
         }
         retrying = true;
-        context.loop().after(backoff.waitNanos(), () -> {
+        context.loop().after(backoff.nextNanos(), () -> {
             retrying = false;
             open();
         });
-        backoff = backoff.afterFailure();
     }
 
     private void tickLater() {
@@ -278,7 +277,7 @@ final class LeaderStream {
                 return;
             }
             accepted = true;
-            backoff = backoff.afterSuccess();
+            backoff.reset();
             for (PartitionId partition : fetching) {
                 context.partitions().find(partition).ifPresent(port -> port.onStreamOpened(leaderId));
             }

@@ -22,6 +22,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,7 @@ class MetadataFollowerTest {
     private final MetadataFollower follower = new MetadataFollower(
             loop,
             feed,
-            new FollowerSettings(voters, Backoff.fast(), SILENCE_MS * 1_000_000),
+            new FollowerSettings(voters, Backoff.FAST, SILENCE_MS * 1_000_000),
             applied,
             new FollowerEvents() {
                 @Override

@@ -13,7 +13,6 @@ import static io.flotilla.broker.membership.registration.ScriptedController.last
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.loop.SimulatedLoop;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.membership.metadata.MetadataStage;
 import io.flotilla.broker.membership.registration.ControllerClient.Heartbeat;
 import io.flotilla.broker.membership.registration.ControllerClient.Registered;
@@ -30,6 +29,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.internal.v1.BrokerHealth;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +79,7 @@ class BrokerLifecycleTest {
                     30_000 * MS,
                     DRAIN_MS_MAX * MS,
                     SHUTDOWN_MS_MAX * MS,
-                    Backoff.fast()),
+                    Backoff.FAST),
             fatal::add);
 
     @Test

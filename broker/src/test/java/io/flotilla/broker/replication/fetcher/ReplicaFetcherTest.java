@@ -3,7 +3,6 @@ package io.flotilla.broker.replication.fetcher;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.loop.SimulatedLoop;
-import io.flotilla.broker.membership.metadata.Backoff;
 import io.flotilla.broker.membership.metadata.Cluster;
 import io.flotilla.broker.replication.fetcher.ReplicaFetcher.FetcherContext;
 import io.flotilla.broker.replication.partition.replication.FollowerPartition;
@@ -13,6 +12,7 @@ import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +23,7 @@ class ReplicaFetcherTest {
     private static final int LEADER = 2;
     private static final PartitionId ORDERS = Cluster.ORDERS_0;
     private static final FetcherSettings SETTINGS =
-            new FetcherSettings(1_000, 500 * MS, 2_000 * MS, 10_000 * MS, new Backoff(20 * MS, 500 * MS, 0));
+            new FetcherSettings(1_000, 500 * MS, 2_000 * MS, 10_000 * MS, new Backoff.Limits(20, 500));
 
     private final SimulatedLoop loop = new SimulatedLoop();
     private final ScriptedTransport transport = new ScriptedTransport();

@@ -2,11 +2,11 @@ package io.flotilla.client.internal.batch;
 
 import io.flotilla.client.internal.batch.ProduceTransport.ProduceCommand;
 import io.flotilla.client.internal.batch.ProduceTransport.ProduceStream;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,7 +52,7 @@ final class BrokerLinks {
     private final class Link implements ProduceTransport.StreamListener {
         private final int brokerId;
         private final Endpoint endpoint;
-        private final Backoff backoff = new Backoff(pauses, random);
+        private final Backoff backoff = new Backoff(pauses, random::nextDouble);
         private final Map<Long, InFlightBatch> flights = new LinkedHashMap<>();
         private @Nullable ProduceStream stream;
         private long notBeforeNanos = Long.MIN_VALUE;

@@ -1,9 +1,9 @@
 package io.flotilla.client.internal.batch;
 
 import io.flotilla.client.internal.batch.ProduceTransport.Identity;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.flotilla.client.internal.batch;
 
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.retry.Backoff;
 
 /** The settings of a {@link Sender}. Each part is validated by its constructor. */
 public record ProducerSettings(Batching batching, Delivery delivery) {

@@ -1,11 +1,11 @@
 package io.flotilla.client.internal.batch;
 
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.TopicView;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -175,7 +175,10 @@ final class RecordRouter {
             while (queues.size() < changed.partitions().size()) {
                 PartitionQueue.Key key = new PartitionQueue.Key(changed.name(), changed.id(), queues.size());
                 queues.add(new PartitionQueue(
-                        key, settings, new Backoff(settings.delivery().timing().retries(), random), buffers));
+                        key,
+                        settings,
+                        new Backoff(settings.delivery().timing().retries(), random::nextDouble),
+                        buffers));
             }
         }
 

@@ -4,7 +4,6 @@ import io.flotilla.client.internal.batch.BrokerLinks.InFlightBatch;
 import io.flotilla.client.internal.batch.ProduceTransport.Destination;
 import io.flotilla.client.internal.batch.ProduceTransport.Identity;
 import io.flotilla.client.internal.batch.ProduceTransport.ProduceCommand;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.client.internal.routing.MetadataFollower;
@@ -13,6 +12,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.model.retry.Backoff;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
@@ -87,7 +87,7 @@ public final class Sender implements RecordRouter.Rejections {
         this.deliveries = new Deliveries(settings.delivery(), metadata, phases, inbox, counters, transaction != null);
         this.router = new RecordRouter(settings, ports, this);
         this.links = new BrokerLinks(ports.transport(), deliveries, timing.reconnects(), ports.random());
-        this.ids = new ProducerIds(ports.transport(), new Backoff(timing.retries(), ports.random()));
+        this.ids = new ProducerIds(ports.transport(), new Backoff(timing.retries(), ports.random()::nextDouble));
         this.deliveryTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(timing.deliveryTimeoutMs());
         this.requestTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(timing.requestTimeoutMs());
     }

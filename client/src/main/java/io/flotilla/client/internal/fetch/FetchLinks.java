@@ -3,12 +3,12 @@ package io.flotilla.client.internal.fetch;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchCommand;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchStream;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.client.internal.routing.Location;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,7 +55,7 @@ final class FetchLinks {
     /** One broker's streams and reconnect backoff. */
     private final class Link {
         private final Endpoint endpoint;
-        private final Backoff backoff = new Backoff(settings.pauses().reconnects(), random);
+        private final Backoff backoff = new Backoff(settings.pauses().reconnects(), random::nextDouble);
         private final List<PooledStream> streams = new ArrayList<>();
         private long notBeforeNanos = Long.MIN_VALUE;
         private long pauseNanos = NOT_DUE;

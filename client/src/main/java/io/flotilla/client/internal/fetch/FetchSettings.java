@@ -1,6 +1,6 @@
 package io.flotilla.client.internal.fetch;
 
-import io.flotilla.client.internal.routing.Backoff;
+import io.flotilla.model.retry.Backoff;
 
 /**
  * The settings of a {@link Fetcher}.

@@ -3,7 +3,6 @@ package io.flotilla.client.internal.fetch;
 import io.flotilla.client.internal.fetch.FetchLinks.InFlightFetch;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.client.internal.routing.Location;
@@ -13,6 +12,7 @@ import io.flotilla.client.internal.routing.TopicView;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.retry.Backoff;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
@@ -59,7 +59,7 @@ public final class Fetcher implements FetchLinks.Listener {
         this.buffer = ports.buffer();
         this.lookup = ports.lookup();
         this.links = new FetchLinks(ports.transport(), this, settings, ports.random());
-        this.backoff = new Backoff(settings.pauses().retries(), ports.random());
+        this.backoff = new Backoff(settings.pauses().retries(), ports.random()::nextDouble);
         this.positions = new PositionCheck(settings, metadata, ports.transport(), lookup, this::report);
     }
 

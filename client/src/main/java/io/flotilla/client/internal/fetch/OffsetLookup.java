@@ -2,13 +2,13 @@ package io.flotilla.client.internal.fetch;
 
 import io.flotilla.client.internal.fetch.FetchTransport.FoundOffset;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetQuestion;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.Location;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -57,7 +57,7 @@ public final class OffsetLookup {
         private final OffsetQuestion query;
         private final long timeoutNanos;
         private final FetchTransport.OffsetListener listener;
-        private final Backoff backoff = new Backoff(pauses, new SplittableRandom(variation));
+        private final Backoff backoff = new Backoff(pauses, new SplittableRandom(variation)::nextDouble);
         private @Nullable Location where;
         private long startedNanos;
         private boolean started;

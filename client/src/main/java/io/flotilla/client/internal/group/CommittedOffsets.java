@@ -1,9 +1,9 @@
 package io.flotilla.client.internal.group;
 
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -38,7 +38,7 @@ public final class CommittedOffsets {
                 boolean renew,
                 long timeoutMs,
                 GroupTransport.ResponseListener<Offsets> listener) {
-            super(search, new Backoff(settings.pauses(), random), timeoutMs);
+            super(search, new Backoff(settings.pauses(), random::nextDouble), timeoutMs);
             this.partitions = List.copyOf(partitions);
             this.renew = renew;
             this.listener = listener;

@@ -1,9 +1,9 @@
 package io.flotilla.client.internal.group;
 
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package io.flotilla.client.internal.group;
 
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -48,7 +48,7 @@ public final class CoordinatorSearch {
             Lookup lookup, Backoff.Limits pauses, Supplier<List<Endpoint>> brokers, RandomGenerator random) {
         this.lookup = lookup;
         this.brokers = brokers;
-        this.backoff = new Backoff(pauses, random);
+        this.backoff = new Backoff(pauses, random::nextDouble);
         this.turn = random.nextInt(Short.MAX_VALUE);
     }
 

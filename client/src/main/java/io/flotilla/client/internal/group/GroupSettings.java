@@ -1,6 +1,6 @@
 package io.flotilla.client.internal.group;
 
-import io.flotilla.client.internal.routing.Backoff;
+import io.flotilla.model.retry.Backoff;
 import java.util.Optional;
 
 /**

@@ -2,10 +2,10 @@ package io.flotilla.client.internal.group;
 
 import io.flotilla.client.internal.group.GroupTransport.Assignment;
 import io.flotilla.client.internal.group.GroupTransport.JoinParams;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.Collection;
 import java.util.NavigableSet;
 import java.util.OptionalInt;
@@ -88,7 +88,7 @@ public final class Membership {
         this.search = ports.search();
         this.polls = ports.polls();
         this.announcements = ports.announcements();
-        this.backoff = new Backoff(settings.pauses(), ports.random());
+        this.backoff = new Backoff(settings.pauses(), ports.random()::nextDouble);
     }
 
     /** Joins the group, or changes the subscription. */

@@ -3,10 +3,10 @@ package io.flotilla.client.internal.group;
 import io.flotilla.client.internal.group.GroupTransport.CommitErrors;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Committer;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -49,7 +49,7 @@ public final class OffsetCommits {
         private final Listener listener;
 
         Commit(int incarnation, Map<GroupPartition, Committed> offsets, long timeoutMs, Listener listener) {
-            super(search, new Backoff(settings.pauses(), random), timeoutMs);
+            super(search, new Backoff(settings.pauses(), random::nextDouble), timeoutMs);
             this.incarnation = incarnation;
             this.open = new TreeMap<>(offsets);
             this.listener = listener;

@@ -7,6 +7,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -84,7 +85,7 @@ public final class MetadataFollower {
         }
         this.transport = transport;
         this.bootstrap = List.copyOf(bootstrap);
-        this.backoff = new Backoff(pauses, random);
+        this.backoff = new Backoff(pauses, random::nextDouble);
         this.ring = random.nextInt(bootstrap.size());
     }
 

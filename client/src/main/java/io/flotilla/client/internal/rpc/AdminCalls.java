@@ -1,10 +1,10 @@
 package io.flotilla.client.internal.rpc;
 
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.AdminServiceGrpc;
@@ -196,7 +196,7 @@ public final class AdminCalls {
             Optional<Endpoint> only,
             Function<A, Optional<FlotillaError>> errorIn) {
         long deadline = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeouts.callMs());
-        Backoff backoff = new Backoff(timeouts.pauses(), random);
+        Backoff backoff = new Backoff(timeouts.pauses(), random::nextDouble);
         while (true) {
             Endpoint broker = only.orElseGet(() -> brokers.get(0));
             long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - clock.nanos()));

@@ -1,11 +1,11 @@
 package io.flotilla.client.internal.rpc;
 
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.DescribeStoreRequest;

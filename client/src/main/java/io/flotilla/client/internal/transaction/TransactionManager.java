@@ -10,13 +10,13 @@ import io.flotilla.client.internal.group.GroupTransport.CommitErrors;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Committer;
 import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.transaction.TransactionTransport.NextEpoch;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.v1.LockToken;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -346,7 +346,7 @@ public final class TransactionManager implements Sender.Transaction {
         private long attemptsInDoubt;
 
         EpochRequest() {
-            super(coordinator, new Backoff(retries, ports.random()), NO_TIMEOUT_MS);
+            super(coordinator, new Backoff(retries, ports.random()::nextDouble), NO_TIMEOUT_MS);
         }
 
         @Override
@@ -402,7 +402,7 @@ public final class TransactionManager implements Sender.Transaction {
 
         OffsetsRequest(
                 CoordinatorSearch search, String group, Committer author, Map<GroupPartition, Committed> committed) {
-            super(search, new Backoff(retries, ports.random()), NO_TIMEOUT_MS);
+            super(search, new Backoff(retries, ports.random()::nextDouble), NO_TIMEOUT_MS);
             this.search = search;
             this.group = group;
             this.author = author;

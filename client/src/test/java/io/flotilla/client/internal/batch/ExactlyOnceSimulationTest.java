@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.internal.batch.SimReplica.Batch;
 import io.flotilla.client.internal.batch.SimReplica.Entry;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.retry.Backoff;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,6 @@ package io.flotilla.client.internal.batch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.internal.batch.ProduceTransport.ProduceCommand;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.MetadataUpdate;
@@ -18,6 +17,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.internal.fetch.FetchTransport.FoundOffset;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.retry.Backoff;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;

@@ -1,8 +1,8 @@
 package io.flotilla.client.internal.group;
 
 import io.flotilla.client.internal.group.GroupTransport.Committed;
-import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

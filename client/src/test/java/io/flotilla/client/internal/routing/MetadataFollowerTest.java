@@ -7,6 +7,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
