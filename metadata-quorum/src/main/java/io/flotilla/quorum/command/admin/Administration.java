@@ -65,7 +65,7 @@ public final class Administration {
                 }
             }
             case ALTER_SECURITY -> outcome = AlterSecurity.decide(draft, operation.getAlterSecurity());
-            case GROW_OFFSETS_TOPIC -> outcome = GrowOffsetsTopic.decide(draft, operation.getGrowOffsetsTopic());
+            case GROW_OFFSETS_TOPIC -> outcome = GrowInternalTopic.decide(draft, operation.getGrowOffsetsTopic());
             case REBALANCE -> outcome = RequestRebalance.decide(draft, operation.getRebalance());
             case UNREGISTER_BROKER -> outcome = UnregisterBroker.decide(draft, operation.getUnregisterBroker());
             default -> {

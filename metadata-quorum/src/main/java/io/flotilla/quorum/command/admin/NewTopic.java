@@ -125,7 +125,7 @@ final class NewTopic {
         return requested.getPartitions() != 0 ? requested.getPartitions() : Math.max(1, defaults.getPartitions());
     }
 
-    /** Whether the broker count sets the factor. False for an internal topic: {@link GrowOffsetsTopic} raises it. */
+    /** Whether the broker count sets the factor. False for an internal topic: {@link GrowInternalTopic} raises it. */
     private boolean usesAutomaticReplicationFactor() {
         return requested.getAssignmentsCount() == 0
                 && requested.getReplicationFactor() == 0

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class GrowOffsetsTopicTest {
+class GrowInternalTopicTest {
     private static final String OFFSETS = InternalTopics.CONSUMER_OFFSETS;
 
     private final TestCluster cluster = TestCluster.of(1);

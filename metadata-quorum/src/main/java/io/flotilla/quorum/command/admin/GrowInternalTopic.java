@@ -21,8 +21,8 @@ import java.util.TreeMap;
  * Starts reassignments that raise an internal topic to the default replication factor. Like the topic's creation, it is
  * exempt from max.broker.partitions.
  */
-final class GrowOffsetsTopic {
-    private GrowOffsetsTopic() {}
+final class GrowInternalTopic {
+    private GrowInternalTopic() {}
 
     static Administration.Result decide(Draft draft, GrowOffsetsTopicOperation operation) {
         boolean transactions =
