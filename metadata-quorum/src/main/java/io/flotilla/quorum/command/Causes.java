@@ -56,7 +56,7 @@ final class Causes {
             case ALTER_PARTITION_REASSIGNMENTS -> "requested a reassignment";
             case UPDATE_FEATURES -> "changed the feature level";
             case ALTER_SECURITY -> "changed ACLs, users or quotas";
-            case GROW_OFFSETS_TOPIC -> "raised the offsets topic to the default replication factor";
+            case GROW_OFFSETS_TOPIC -> "raised an internal topic to the default replication factor";
             case REBALANCE -> "requested a rebalance";
             case UNREGISTER_BROKER -> "unregistered one of its brokers";
             case OPERATION_NOT_SET -> "requested an unknown operation";

@@ -54,8 +54,10 @@ public final class InternalTopicGrower implements MetadataListener {
             return;
         }
         pending = true;
+        // Released controllers know their topics by flags.
         AdministrativeOperation operation = AdministrativeOperation.newBuilder()
                 .setGrowOffsetsTopic(GrowOffsetsTopicOperation.newBuilder()
+                        .setTopic(topic.featureLevel() > FeatureRange.KV ? topic.name() : "")
                         .setKv(topic.name().equals(InternalTopics.KV))
                         .setTransactionState(topic.name().equals(InternalTopics.TRANSACTION_STATE)))
                 .build();

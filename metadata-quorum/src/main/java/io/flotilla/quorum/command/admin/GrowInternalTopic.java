@@ -1,7 +1,8 @@
 package io.flotilla.quorum.command.admin;
 
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
@@ -15,6 +16,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -25,19 +27,25 @@ final class GrowInternalTopic {
     private GrowInternalTopic() {}
 
     static Administration.Result decide(Draft draft, GrowOffsetsTopicOperation operation) {
-        boolean transactions =
-                operation.getTransactionState() && draft.image().isInternalTopic(InternalTopics.TRANSACTION_STATE);
-        boolean kv = operation.getKv() && draft.image().isInternalTopic(InternalTopics.KV);
-        String other = kv ? InternalTopics.KV : InternalTopics.CONSUMER_OFFSETS;
-        int started = draft.image()
-                .topics()
-                .named(transactions ? InternalTopics.TRANSACTION_STATE : other)
+        int started = requested(operation, draft.image().featureLevel())
+                .flatMap(topic -> topic.in(draft.image()))
                 .map(topic -> grow(draft, topic))
                 .orElse(0);
         return new Administration.Result(
                 AdministrativeResult.newBuilder()
                         .setGrowOffsetsTopic(GrowOffsetsTopicResult.newBuilder().setPartitions(started)),
                 1);
+    }
+
+    /** Ignores a field below its feature level, as older voters do. */
+    private static Optional<InternalTopic> requested(GrowOffsetsTopicOperation operation, int level) {
+        if (!operation.getTopic().isEmpty() && level >= FeatureRange.QUEUES) {
+            return InternalTopic.named(operation.getTopic(), level);
+        }
+        if (operation.getTransactionState() && level >= FeatureRange.TRANSACTIONS) {
+            return Optional.of(InternalTopic.TRANSACTION_STATE);
+        }
+        return Optional.of(operation.getKv() && level >= FeatureRange.KV ? InternalTopic.KV : InternalTopic.OFFSETS);
     }
 
     private static int grow(Draft draft, TopicImage topic) {

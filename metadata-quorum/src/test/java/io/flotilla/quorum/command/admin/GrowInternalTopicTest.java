@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
@@ -74,6 +75,18 @@ class GrowInternalTopicTest {
                 .refused(ErrorCode.UNSUPPORTED_VERSION, Operations.command(Operations.growOffsetsTopic()));
     }
 
+    @Test
+    void growsATopicByNameOnlyIfItIsInternal() {
+        cluster.topic(OFFSETS, Map.of(), 1);
+        cluster.topic("orders", Map.of(), 1);
+        TopicId kv = cluster.topic(InternalTopics.KV, InternalTopic.KV.configs(), 1);
+        join(2);
+
+        assertThat(grow("orders")).isZero();
+        assertThat(grow(InternalTopics.KV)).isEqualTo(1);
+        assertThat(cluster.partition(kv).plan().target()).containsExactly(1, 2);
+    }
+
     private void join(int... brokers) {
         for (int broker : brokers) {
             cluster.restart(broker, false);
@@ -82,8 +95,12 @@ class GrowInternalTopicTest {
     }
 
     private int grow() {
-        return Operations.run(cluster, Operations.growOffsetsTopic())
-                .getGrowOffsetsTopic()
-                .getPartitions();
+        return grow("");
+    }
+
+    private int grow(String topic) {
+        var operation = Operations.growOffsetsTopic();
+        operation.getGrowOffsetsTopicBuilder().setTopic(topic);
+        return Operations.run(cluster, operation).getGrowOffsetsTopic().getPartitions();
     }
 }
