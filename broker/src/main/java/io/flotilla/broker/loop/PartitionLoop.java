@@ -52,7 +52,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     private volatile @Nullable Threads threads;
     private volatile boolean closed;
 
-    private record Threads(Workers workers, ScheduledExecutorService timer) {}
+    private record Threads(Workers workers, ScheduledExecutorService timer, boolean timerShared) {}
 
     public PartitionLoop(LoopSettings settings, Clock clock) {
         this.settings = settings;
@@ -131,7 +131,13 @@ public final class PartitionLoop implements Loop, AutoCloseable {
      * @param timer must not be shared, because it runs the loop's iterations, which may block on the disk
      */
     public void start(Workers workers, ScheduledExecutorService timer) {
-        threads = new Threads(workers, timer);
+        threads = new Threads(workers, timer, false);
+        workers.execute(this::runUntilIdle);
+    }
+
+    /** Like {@link #start}, but the timer only wakes a worker, so that loops can share it. */
+    public void startWithSharedTimer(Workers workers, ScheduledExecutorService timer) {
+        threads = new Threads(workers, timer, true);
         workers.execute(this::runUntilIdle);
     }
 
@@ -159,6 +165,10 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     }
 
     private void onTimer() {
+        if (Objects.requireNonNull(threads).timerShared()) {
+            execute(() -> timerSet = false);
+            return;
+        }
         enqueue(() -> timerSet = false);
         if (tryAcquire()) {
             runUntilIdle();

@@ -46,7 +46,7 @@ import java.util.function.Consumer;
 
 /**
  * Coordinates the groups of the offsets partitions that this broker leads, on a {@link CoordinatorRuntime}. Any thread
- * may call it; callbacks and streams are called on the runtime's loop, or on the caller's thread if its queue is full.
+ * may call it; callbacks and streams are called on their shard's loop, or on the caller's thread if its queue is full.
  */
 public final class GroupCoordinatorService implements MetadataListener {
 
@@ -55,7 +55,7 @@ public final class GroupCoordinatorService implements MetadataListener {
     private final CoordinatorRuntime<GroupStateMachine> runtime;
     private final TransactionClient transactions;
 
-    /** Shared by the shards, because updating it for a new image compares all topics. Loop thread only. */
+    /** Shared by the shards, because updating it for a new image compares all topics. Guarded by this. */
     private GroupTopics topics = GroupTopics.NONE;
 
     /** @param assignors one or more with different names; the first is the default */
@@ -77,7 +77,8 @@ public final class GroupCoordinatorService implements MetadataListener {
                 TopicChanges::affectGroups);
     }
 
-    private GroupTopics topicsOf(MetadataImage image) {
+    /** Loops may pass images out of order. A shard then at worst looks for topic changes and finds none. */
+    private synchronized GroupTopics topicsOf(MetadataImage image) {
         topics = topics.next(image);
         return topics;
     }

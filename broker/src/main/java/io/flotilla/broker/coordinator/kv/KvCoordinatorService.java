@@ -159,7 +159,7 @@ public final class KvCoordinatorService implements MetadataListener {
                     awaited,
                     waitEndNanos,
                     (revision, changed) ->
-                            ports.loop().execute(() -> resume(shard, resumed(request, revision), changed)),
+                            ports.loopOf(0).execute(() -> resume(shard, resumed(request, revision), changed)),
                     this::onFailure);
             return new CoordinatorResult<>(state.core.takeRecords(), laterResponse -> {});
         }

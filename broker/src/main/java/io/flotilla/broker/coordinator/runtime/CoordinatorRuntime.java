@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.loop.Loop;
+import io.flotilla.broker.loop.LoopSettings;
+import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
@@ -11,12 +12,12 @@ import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.time.Clock;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -25,25 +26,45 @@ import java.util.function.Supplier;
 
 /**
  * Runs a {@link CoordinatorShard} for each partition of an internal topic that this broker leads, and routes operations
- * to the shard of their key. Any thread may call it; calls run in order on its loop, which it does not own. It must
- * receive metadata before coordinator lookups do, so that no client is directed here too early.
+ * to the shard of their key. Any thread may call it. The shards spread over its loops, which it does not own: calls for
+ * one key run in order, and state that shards share must be thread-safe. It must receive metadata before coordinator
+ * lookups do, so that no client is directed here too early.
  */
 public final class CoordinatorRuntime<S extends CoordinatorStateMachine> implements MetadataListener {
     private static final long RETRY_AFTER_MS = 50;
+
+    /** The tasks that may wait on all loops together before requests are rejected. */
+    private static final int QUEUED_MAX = LoopSettings.defaults().queueTasksMax();
+
+    /** The part of {@link #QUEUED_MAX} that each loop keeps, so that a blocked loop cannot fill the queue for all. */
+    private static final int QUEUED_RESERVE = 256;
 
     private final Ports ports;
     private final InternalTopic topic;
     private final Function<ShardLog, S> stateMachines;
     private final Predicate<MetadataChange> metadataFilter;
 
-    /** By partition number. Loop thread only. */
-    private final Map<Integer, CoordinatorShard<S>> shards = new TreeMap<>();
+    /** By partition number. Only a shard's loop adds, uses and removes it. */
+    private final Map<Integer, CoordinatorShard<S>> shards = new ConcurrentSkipListMap<>();
 
-    /** @param loop owns the shards, and ticks their timers; each runtime should have its own */
-    public record Ports(int brokerId, Loop loop, Clock clock, ShardLog.Factory logs, CoordinatorLocator locator) {}
+    /** @param loops run the shards and tick their timers; each runtime should have its own */
+    public record Ports(
+            int brokerId, List<PartitionLoop> loops, Clock clock, ShardLog.Factory logs, CoordinatorLocator locator) {
+        public Ports(int brokerId, PartitionLoop loop, Clock clock, ShardLog.Factory logs, CoordinatorLocator locator) {
+            this(brokerId, List.of(loop), clock, logs, locator);
+        }
+
+        /**
+         * The loop of a partition's shards, in every epoch. Uses Fibonacci hashing, because one of n brokers leads
+         * every nth partition, and a remainder could put all of those on one loop.
+         */
+        public PartitionLoop loopOf(int partition) {
+            return loops.get((int) ((Integer.toUnsignedLong(partition * 0x9E3779B9) * loops.size()) >>> 32));
+        }
+    }
 
     /**
-     * @param stateMachines creates an empty state machine for each load; called on the loop
+     * @param stateMachines creates an empty state machine for each load; called on the shard's loop
      * @param metadataFilter selects the changes that state machines receive; called on the metadata thread
      */
     public CoordinatorRuntime(Ports ports, Supplier<S> stateMachines, Predicate<MetadataChange> metadataFilter) {
@@ -63,24 +84,23 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
     public void onChange(MetadataChange change) {
         boolean notifyShards = metadataFilter.test(change);
         if (notifyShards || !topic.in(change.before()).equals(topic.in(change.after()))) {
-            ports.loop().execute(() -> apply(change.after(), notifyShards));
+            ports.loops().forEach(loop -> loop.execute(() -> apply(loop, change.after(), notifyShards)));
         }
     }
 
-    private void apply(MetadataImage image, boolean notifyShards) {
+    private void apply(PartitionLoop loop, MetadataImage image, boolean notifyShards) {
         Map<Integer, ShardId> leaderships = leaderships(image);
-        shards.entrySet().removeIf(entry -> {
-            boolean lost = !entry.getValue().id().equals(leaderships.get(entry.getKey()));
-            if (lost) {
-                entry.getValue().stop(ports.locator().notCoordinatorOf(entry.getKey(), image));
+        forEachShard(loop, (partition, shard) -> {
+            if (!shard.id().equals(leaderships.get(partition))) {
+                shards.remove(partition);
+                shard.stop(ports.locator().notCoordinatorOf(partition, image));
             }
-            return lost;
         });
         if (notifyShards) {
-            shards.values().forEach(shard -> shard.onMetadata(image));
+            forEachShard(loop, (partition, shard) -> shard.onMetadata(image));
         }
         leaderships.forEach((partition, id) -> {
-            if (!shards.containsKey(partition)) {
+            if (ports.loopOf(partition) == loop && !shards.containsKey(partition)) {
                 var shard = new CoordinatorShard<>(id, ports, stateMachines, image);
                 shards.put(partition, shard);
                 shard.start();
@@ -102,16 +122,19 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
         return leaderships;
     }
 
-    /** Unloads all shards, then runs {@code onStopped} on the loop. Call it before the partitions stop. */
+    /** Unloads all shards, then runs {@code onStopped} on each loop. Call it before the partitions stop. */
     public void stop(Runnable onStopped) {
         FlotillaError reason = FlotillaError.notApplied(
                         ErrorCode.COORDINATOR_NOT_AVAILABLE, "this broker is shutting down")
                 .withRetryAfterMs(RETRY_AFTER_MS);
-        ports.loop().execute(() -> {
-            shards.values().forEach(shard -> shard.stop(reason));
-            shards.clear();
-            onStopped.run();
-        });
+        ports.loops()
+                .forEach(loop -> loop.execute(() -> {
+                    forEachShard(loop, (partition, shard) -> {
+                        shards.remove(partition);
+                        shard.stop(reason);
+                    });
+                    onStopped.run();
+                }));
     }
 
     /** Runs an operation on the key's shard; see {@link CoordinatorShard#submit}. */
@@ -120,23 +143,26 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
     }
 
     /**
-     * Runs an operation on every shard of this broker.
+     * Runs a read on every shard of this broker, on several loops at once.
      *
-     * @param onComplete receives the concatenated responses, and the errors of the shards that failed
-     * @param onRejected called instead, on the caller's thread, if the loop's queue is full
+     * @param onComplete receives the responses in the order of their partitions, and the errors of the shards that
+     *     failed
+     * @param onRejected called instead, on the caller's thread, if a loop's queue is full
      */
     public <T> void submitToAll(
             Function<S, CoordinatorResult<List<T>>> operation,
             BiConsumer<List<T>, List<FlotillaError>> onComplete,
             Consumer<FlotillaError> onRejected) {
-        offer(onRejected, () -> {
-            if (shards.isEmpty()) {
-                onComplete.accept(List.of(), List.of());
+        var responses = new ShardResponseCollector<>(ports.loops().size(), onComplete);
+        for (PartitionLoop loop : ports.loops()) {
+            Runnable task = () -> {
+                forEachShard(loop, (partition, shard) -> shard.submit(operation, responses.expect(partition)));
+                responses.countDown();
+            };
+            if (!offer(loop, task, onRejected)) {
                 return;
             }
-            var responses = new ShardResponseCollector<>(shards.size(), onComplete);
-            shards.values().forEach(shard -> shard.submit(operation, responses));
-        });
+        }
     }
 
     /**
@@ -145,51 +171,86 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
      */
     public <T> CompletableFuture<List<T>> inspect(Function<S, List<T>> query) {
         var result = new CompletableFuture<List<T>>();
-        ports.loop().execute(() -> {
-            List<T> all = new ArrayList<>();
-            shards.values().forEach(shard -> shard.ifLoaded(state -> all.addAll(query.apply(state))));
-            result.complete(all);
-        });
+        var responses = new ShardResponseCollector<T>(ports.loops().size(), (all, errors) -> result.complete(all));
+        ports.loops()
+                .forEach(loop -> loop.execute(() -> {
+                    forEachShard(
+                            loop,
+                            (partition, shard) -> shard.ifLoaded(
+                                    state -> responses.expect(partition).onResult(query.apply(state))));
+                    responses.countDown();
+                }));
         return result;
     }
 
     /**
-     * Passes the key's shard to a client request, on the loop.
+     * Passes the key's shard to a client request, on its loop.
      *
      * @param onRejected called instead if this broker is not the coordinator, or the loop's queue is full
      */
     public void withShard(String key, Consumer<CoordinatorShard<S>> request, Consumer<FlotillaError> onRejected) {
+        int partition = partitionOf(key);
         offer(
-                onRejected,
-                () -> find(key)
+                ports.loopOf(partition),
+                () -> find(key, partition)
                         .ifPresentOrElse(
-                                request, () -> onRejected.accept(ports.locator().notCoordinator(key))));
+                                request, () -> onRejected.accept(ports.locator().notCoordinator(key))),
+                onRejected);
     }
 
     /** Like {@link #withShard}, by the number of the internal topic's partition. */
     public void withPartition(
             int partition, Consumer<CoordinatorShard<S>> request, Consumer<FlotillaError> onRejected) {
         offer(
-                onRejected,
+                ports.loopOf(partition),
                 () -> Optional.ofNullable(shards.get(partition))
                         .ifPresentOrElse(
-                                request, () -> onRejected.accept(ports.locator().notCoordinatorOf(partition))));
+                                request, () -> onRejected.accept(ports.locator().notCoordinatorOf(partition))),
+                onRejected);
     }
 
     /** Like {@link #withShard}, for an internal event: ignores the queue limit; dropped without a local shard. */
     public void notifyShard(String key, Consumer<CoordinatorShard<S>> event) {
-        ports.loop().execute(() -> find(key).ifPresent(event));
+        int partition = partitionOf(key);
+        ports.loopOf(partition).execute(() -> find(key, partition).ifPresent(event));
     }
 
-    private void offer(Consumer<FlotillaError> onRejected, Runnable task) {
-        if (!ports.loop().offer(task)) {
-            String message = "the queue of this broker's " + topic.keyType() + " coordinator is full";
-            onRejected.accept(
-                    FlotillaError.notApplied(ErrorCode.OVERLOADED, message).withRetryAfterMs(RETRY_AFTER_MS));
+    private boolean offer(PartitionLoop loop, Runnable task, Consumer<FlotillaError> onRejected) {
+        if (hasRoom(loop) && loop.offer(task)) {
+            return true;
         }
+        String message = "the queue of this broker's " + topic.keyType() + " coordinator is full";
+        onRejected.accept(
+                FlotillaError.notApplied(ErrorCode.OVERLOADED, message).withRetryAfterMs(RETRY_AFTER_MS));
+        return false;
     }
 
-    private Optional<CoordinatorShard<S>> find(String key) {
-        return ports.locator().locate(key).map(location -> shards.get(location.partition()));
+    private boolean hasRoom(PartitionLoop loop) {
+        return loop.queued() < QUEUED_RESERVE
+                || ports.loops().stream()
+                                .mapToInt(each -> Math.max(each.queued(), QUEUED_RESERVE))
+                                .sum()
+                        < QUEUED_MAX;
+    }
+
+    /** Returns -1, which has no shard, while the topic does not exist. */
+    private int partitionOf(String key) {
+        return ports.locator()
+                .locate(key)
+                .map(CoordinatorLocator.Location::partition)
+                .orElse(-1);
+    }
+
+    /** Locates the key again: after a metadata recovery, the topic can be recreated with another partition count. */
+    private Optional<CoordinatorShard<S>> find(String key, int partition) {
+        return Optional.ofNullable(partitionOf(key) == partition ? shards.get(partition) : null);
+    }
+
+    private void forEachShard(PartitionLoop loop, BiConsumer<Integer, CoordinatorShard<S>> action) {
+        shards.forEach((partition, shard) -> {
+            if (ports.loopOf(partition) == loop) {
+                action.accept(partition, shard);
+            }
+        });
     }
 }

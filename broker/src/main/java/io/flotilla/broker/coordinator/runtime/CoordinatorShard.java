@@ -64,7 +64,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     CoordinatorShard(
             ShardId id, CoordinatorRuntime.Ports ports, Function<ShardLog, S> stateMachines, MetadataImage image) {
         this.id = id;
-        this.loop = ports.loop();
+        this.loop = ports.loopOf(id.partition().partition());
         this.clock = ports.clock();
         this.log = ports.logs().open(id.partition(), id.leaderEpoch());
         this.errors = new ShardErrors(id);

@@ -2,38 +2,41 @@ package io.flotilla.broker.coordinator.runtime;
 
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 
-/** A callback that several shards share. It merges their responses and errors. Loop thread only. */
-final class ShardResponseCollector<T> implements ResultCallback<List<T>> {
-    private final List<T> items = new ArrayList<>();
-    private final List<FlotillaError> errors = new ArrayList<>();
+/** Merges the responses and errors of shards on several loops, in the order of their partitions. Thread-safe. */
+final class ShardResponseCollector<T> {
+    private final Map<Integer, List<T>> items = new ConcurrentSkipListMap<>();
+    private final Map<Integer, FlotillaError> errors = new ConcurrentSkipListMap<>();
     private final BiConsumer<List<T>, List<FlotillaError>> onComplete;
-    private int remaining;
+    private final AtomicInteger remaining;
 
-    /** @param shards at least 1 */
-    ShardResponseCollector(int shards, BiConsumer<List<T>, List<FlotillaError>> onComplete) {
-        this.remaining = shards;
+    /** @param loops each calls {@link #expect} for its shards, and then {@link #countDown} */
+    ShardResponseCollector(int loops, BiConsumer<List<T>, List<FlotillaError>> onComplete) {
+        this.remaining = new AtomicInteger(loops);
         this.onComplete = onComplete;
     }
 
-    @Override
-    public void onResult(List<T> response) {
-        items.addAll(response);
-        onShardDone();
+    ResultCallback<List<T>> expect(int partition) {
+        remaining.incrementAndGet();
+        return ResultCallback.of(
+                response -> {
+                    items.put(partition, List.copyOf(response));
+                    countDown();
+                },
+                error -> {
+                    errors.put(partition, error);
+                    countDown();
+                });
     }
 
-    @Override
-    public void onFailure(FlotillaError error) {
-        errors.add(error);
-        onShardDone();
-    }
-
-    private void onShardDone() {
-        if (--remaining == 0) {
-            onComplete.accept(items, errors);
+    void countDown() {
+        if (remaining.decrementAndGet() == 0) {
+            onComplete.accept(items.values().stream().flatMap(List::stream).toList(), List.copyOf(errors.values()));
         }
     }
 }

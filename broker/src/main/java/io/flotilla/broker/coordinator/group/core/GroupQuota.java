@@ -3,11 +3,13 @@ package io.flotilla.broker.coordinator.group.core;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Bounds the heap used by all groups that one broker coordinates. Only growth is rejected: state loaded from the log is
  * counted even if it exceeds a limit. Members and offsets have separate limits, so that stored offsets never keep a
- * consumer from rejoining. Written by the coordinator loop; any thread may read.
+ * consumer from rejoining. Thread-safe. A check reserves nothing, so simultaneous requests can exceed a limit by one
+ * request per loop.
  */
 public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetBytes) {
     /** An unused quota with these limits. */
@@ -31,15 +33,14 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
     }
 
     /** One limit and its current usage. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // single writer
     public static final class Resource {
         private final String key;
         private final long limit;
         private final String unit;
         private final String remedy;
-        private volatile long used;
-        private volatile long rejections;
-        private long overflows;
+        private final AtomicLong used = new AtomicLong();
+        private final AtomicLong rejections = new AtomicLong();
+        private final AtomicLong overflows = new AtomicLong();
 
         private Resource(String key, long limit, String unit, String remedy) {
             this.key = key;
@@ -53,38 +54,39 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
         }
 
         public long used() {
-            return used;
+            return used.get();
         }
 
         /** How often growth was rejected. */
         public long rejections() {
-            return rejections;
+            return rejections.get();
         }
 
-        /** How often loading a group left the usage over the limit. Coordinator loop only. */
+        /** How often loading a group left the usage over the limit. */
         long overflows() {
-            return overflows;
+            return overflows.get();
         }
 
         void onLoad() {
-            if (used > limit) {
-                overflows++;
+            if (used() > limit) {
+                overflows.incrementAndGet();
             }
         }
 
         public void add(long amount) {
-            used += amount;
+            used.addAndGet(amount);
         }
 
         public Optional<FlotillaError> check(long growth) {
-            if (growth <= 0 || used + growth <= limit) {
+            long total = used() + growth;
+            if (growth <= 0 || total <= limit) {
                 return Optional.empty();
             }
-            rejections++;
+            rejections.incrementAndGet();
             return Optional.of(FlotillaError.notApplied(
                     ErrorCode.POLICY_VIOLATION,
-                    "the coordinator would hold " + (used + growth) + " " + unit + ", over " + key + "=" + limit + "; "
-                            + remedy + " or raise the limit"));
+                    "the coordinator would hold " + total + " " + unit + ", over " + key + "=" + limit + "; " + remedy
+                            + " or raise the limit"));
         }
     }
 }

@@ -2,13 +2,13 @@ package io.flotilla.broker.coordinator.transaction.core;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Bounds the heap of the transactional ids that one broker coordinates. New ids are rejected at the limit. Existing ids
- * may add participants up to twice the limit, so that abandoned ids do not stop running producers. Written by the
- * coordinator's loop; any thread may read.
+ * may add participants up to twice the limit, so that abandoned ids do not stop running producers. Thread-safe. A check
+ * reserves nothing, so simultaneous requests can exceed the limit by one request per loop.
  */
-@SuppressWarnings("NonAtomicVolatileUpdate") // single writer
 public final class TransactionQuota {
     /** An id's state with its index entries, without its characters and participants; rounded up. */
     private static final int ID_BYTES = 640;
@@ -17,7 +17,7 @@ public final class TransactionQuota {
     private static final int PARTICIPANT_BYTES = 128;
 
     private final long limitBytes;
-    private volatile long usedBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
 
     /** @param limitBytes transaction.coordinator.max.bytes */
     public TransactionQuota(long limitBytes) {
@@ -29,25 +29,25 @@ public final class TransactionQuota {
     }
 
     public long usedBytes() {
-        return usedBytes;
+        return usedBytes.get();
     }
 
     void add(long bytes) {
-        usedBytes += bytes;
+        usedBytes.addAndGet(bytes);
     }
 
     boolean admitsId(String id) {
-        return usedBytes + bytes(id) <= limitBytes;
+        return usedBytes() + bytes(id) <= limitBytes;
     }
 
     boolean admitsParticipants(Participants more) {
-        return usedBytes + bytes(more) <= 2 * limitBytes;
+        return usedBytes() + bytes(more) <= 2 * limitBytes;
     }
 
     FlotillaError exceeded() {
         return FlotillaError.notApplied(
                 ErrorCode.POLICY_VIOLATION,
-                "the coordinator holds " + usedBytes
+                "the coordinator holds " + usedBytes()
                         + " bytes of transactional ids, and transaction.coordinator.max.bytes is " + limitBytes
                         + "; reuse ids, wait until idle ones expire after an hour, or raise the limit");
     }
