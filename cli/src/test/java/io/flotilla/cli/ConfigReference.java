@@ -140,7 +140,9 @@ final class ConfigReference {
                         ServerKey.LOG_CLEANER_MIN_COMPACTION_LAG_MS,
                         "how long a record is safe from compaction; at most `max.compaction.lag.ms`");
             case MAX_COMPACTION_LAG_MS ->
-                new TopicDoc(ServerKey.LOG_CLEANER_MAX_COMPACTION_LAG_MS, "age that forces a roll and compaction");
+                new TopicDoc(
+                        ServerKey.LOG_CLEANER_MAX_COMPACTION_LAG_MS,
+                        "age that forces compaction; the active segment waits until an append rolls it");
             case DELETE_RETENTION_MS ->
                 new TopicDoc(
                         ServerKey.LOG_CLEANER_DELETE_RETENTION_MS,
