@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The reads of a truncation, which can cover a whole segment. The loop creates the plan, another thread runs
  * {@link #read}, and the loop passes it to {@link PartitionLog#truncate}. Needs no closing.
+ *
+ * <p>The loop still reads batch headers itself if that read failed, or if a follower that was restored from an older
+ * copy refetches a transaction. After a truncation into a rolled segment, it may read the index and first header.
  */
 public final class TruncationPlan {
     private final LogStorage storage;

@@ -20,7 +20,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs a selection of scenarios on an image of this build. Set flotilla.chaos.scenarios to other names, or to all. */
+/**
+ * Runs a selection of scenarios on an image of this build. Set flotilla.chaos.scenarios to other names, or to all.
+ *
+ * <p>For a long run: {@code -DskipChaosTests=false -Dflotilla.chaos.minutes=2}.
+ */
 @Tag("chaos")
 class ScenarioChaosTest {
     private static final double MINUTES = Double.parseDouble(System.getProperty("flotilla.chaos.minutes", "0.1"));

@@ -14,6 +14,8 @@ import java.util.function.Function;
 /**
  * A command and the processes that it starts. They stay in this JVM's process group, and so keep its terminal. Orphans
  * are found by an environment variable that they inherit. Not thread-safe.
+ *
+ * <p>Java cannot hand the terminal to another process group. The search for orphans is tested only on Linux.
  */
 final class ProcessTree {
     private static final long POLL_MS = 50;

@@ -15,6 +15,8 @@ import java.util.concurrent.CompletionStage;
  * Probes the registered process of a broker before another one replaces it. The metadata cannot tell a duplicate
  * node.id from a replacement: a fenced broker may be running, an unfenced one may be dead, and a cloned disk looks like
  * a restart.
+ *
+ * <p>If the probe gets no response, a process with other disks waits up to ten sessions for the old one to be fenced.
  */
 final class DuplicateBrokerCheck {
     private static final long RETRY_AFTER_MS = 1000;

@@ -32,7 +32,11 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
-/** The two steps of a redrive that run on partition leaders. Futures fail with a FlotillaException. */
+/**
+ * The two steps of a redrive that run on partition leaders. Futures fail with a FlotillaException.
+ *
+ * <p>Only a group's last reset is remembered, so a record that an earlier reset delivered again can still be redriven.
+ */
 public final class Redrives {
     /** The expected size of a dead letter, which only decides how much is read at a time. */
     private static final int LETTER_BYTES = 1_024;

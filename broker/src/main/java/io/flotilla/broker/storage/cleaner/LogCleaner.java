@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Compacts logs, dirtiest first. A failure is logged and retried in a later round; corruption is reported to the log.
  * Thread-safe; blocks, so never call it on a partition loop.
+ *
+ * <p>A pass discards its output after a concurrent truncation or deletion, or if a removed job proves unfinished.
+ * Progress is checkpointed last: too low a value repeats work, but too high a value would keep old records for ever.
  */
 public final class LogCleaner {
     private static final Logger LOG = LoggerFactory.getLogger(LogCleaner.class);

@@ -37,6 +37,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs random operations on a directory with four logs, two of them compacted. A power loss or a kill may precede any
  * disk operation, including the cleaner's. After each restart, every log must be a prefix of what was written, allowing
  * for compaction, must contain all records reported as durable, and must match its index files.
+ *
+ * <p>For a long run: {@code -Dflotilla.log.operations=100000}.
  */
 @Tag("system")
 class LogDirectoryModelTest {

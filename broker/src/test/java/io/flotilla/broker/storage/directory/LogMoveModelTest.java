@@ -36,6 +36,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Moves a log back and forth between two directories during appends, truncations, compaction and retention. A power
  * loss or a kill may precede any operation on either disk. After each restart exactly one directory must hold the log,
  * with all records that were reported as durable.
+ *
+ * <p>For a long run: {@code -Dflotilla.log.operations=100000}.
  */
 @Tag("system")
 class LogMoveModelTest {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * state, and lasts for one seed. Not thread-safe.
  */
 public interface Predicate {
-    /** The invariant's name in docs/design/testing.md, such as {@code OneLeaderPerEpoch}. */
+    /** The invariant's name in reports and mutants, such as {@code OneLeaderPerEpoch}. */
     default String name() {
         return getClass().getSimpleName();
     }

@@ -20,7 +20,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Randomly kills and restarts group members and brokers under a keyed load. Members also leave gracefully. */
+/**
+ * Randomly kills and restarts group members and brokers under a keyed load. Members also leave gracefully.
+ *
+ * <p>For a long run: {@code -Dflotilla.process.groups.seconds=300}.
+ */
 @Tag("process")
 class GroupFaultsTest {
     private static final int SECONDS = Integer.getInteger("flotilla.process.groups.seconds", 20);

@@ -9,7 +9,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Kills all nodes at once with SIGKILL while a producer sends. */
+/**
+ * Kills all nodes at once with SIGKILL while a producer sends.
+ *
+ * <p>For a long run: {@code -Dflotilla.process.all.kills=20}.
+ */
 @Tag("process")
 class AllNodesKillTest {
     private static final int KILLS = Integer.getInteger("flotilla.process.all.kills", 3);

@@ -14,7 +14,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Repeatedly kills partition leaders with SIGKILL while an idempotent producer sends. */
+/**
+ * Repeatedly kills partition leaders with SIGKILL while an idempotent producer sends.
+ *
+ * <p>For a long run: {@code -Dflotilla.process.leader.seconds=300}.
+ */
 @Tag("process")
 class LeaderKillTest {
     private static final int KILLS = Integer.getInteger("flotilla.process.leader.kills", 4);

@@ -14,6 +14,10 @@ import java.util.stream.Stream;
  * A known bug, as a patch of the product's sources. Its file has three header lines ({@code bug:}, {@code rule:},
  * {@code predicate:}). Each hunk is a line {@code @ PATH} followed by lines as in a unified diff. Immutable.
  *
+ * <p>{@code predicate: none} marks a bug that no invariant sees, so its test runs even with {@code --simulate}. A test
+ * is in the module of the first hunk, or in the simulator's. The workloads are compaction, gateway, groups, jobs, kv,
+ * queues, stale-coordinator and transactions.
+ *
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
  * @param predicate the invariant that should catch it
