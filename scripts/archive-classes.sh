@@ -5,6 +5,7 @@
 #
 # Run by mvn package. Rerun it after moving the build or changing the JVM: an archive that does not match is ignored, and
 # startup takes about twice as long. Runs a small cluster on loopback for a few seconds.
+# Creating the archive at the first start would slow that start, and -XX:+AutoCreateSharedArchive needs JDK 19.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
