@@ -30,6 +30,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.server.config.NodeConfig;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -79,14 +80,15 @@ public final class Broker {
         this.base = base;
         NodeConfig config = base.config;
         StreamLimits rpc = StreamLimits.defaults();
-        this.transactions = new TransactionEngine(base, this::transactionService);
+        this.transactions = new TransactionEngine(base, this::transactionService, this::transactionTopic);
         this.engine = new ReplicaEngine(base, logs, mover, rpc, transactions.client);
         this.groups = new GroupEngine(base, groupSettings, transactions.client);
         this.kv = new KvEngine(base, this::kvTopic);
         this.watch = new WatchManager(base.ports.metadataLoop(), this::controllerId, base.budget.limitBytes());
         StaticConfigs statics = new StaticConfigs(config);
+        var probe = base.peers.method(ProbeServiceGrpc.getWhoAreYouMethod());
         this.peerClocks = new PeerClockPoller(
-                config.nodeId(), base.ports.incarnation(), base.clock, base.peers, base.ports.metadataLoop());
+                config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
         this.applied = new AppliedMetadata(
                 base.ports.metadataLoop(),
                 List.of(
@@ -95,7 +97,7 @@ public final class Broker {
                         transactions.listener(),
                         kv.store,
                         base.image,
-                        kv.router,
+                        base.calls,
                         transactions.peerListener(),
                         watch,
                         base.incarnation,
@@ -168,6 +170,10 @@ public final class Broker {
 
     public PartitionLoop kvLoop() {
         return kv.loop;
+    }
+
+    private InternalTopicCreator transactionTopic() {
+        return services.transactionTopic;
     }
 
     private InternalTopicCreator kvTopic() {

@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.membership.clock.BrokerClock;
 import io.flotilla.broker.membership.metadata.KnownVoters;
 import io.flotilla.broker.membership.registration.ActiveController;
@@ -7,7 +8,6 @@ import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.broker.membership.registration.ProducerIds;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
-import io.flotilla.broker.peer.PeerClient;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.replication.verification.ScrubVerifier;
 import io.flotilla.broker.request.network.MemoryBudget;
@@ -27,13 +27,14 @@ public final class BrokerContext {
     final NodeSecurity security;
     final BrokerIncarnation incarnation = new BrokerIncarnation();
     final AppliedImage image = new AppliedImage();
+    final InFlightCalls calls = new InFlightCalls(image);
     final ReplicaRegistry registry = new ReplicaRegistry();
     final BrokerTraffic traffic;
     final MemoryBudget budget;
     final GrpcChannels channels;
     final KnownVoters voters;
     final GrpcControllerClient controller;
-    final PeerClient peers;
+    final GrpcPeerClient peers;
     final ProducerIds producerIds;
     final ScrubVerifier comparator;
 
@@ -52,7 +53,7 @@ public final class BrokerContext {
                 config.controller() || config.quorum().controllers().contains(internal) ? internal : null);
         this.controller = new GrpcControllerClient(
                 channels, new ActiveController(voters), config.nodeId(), CONTROLLER_TIMEOUT_MS);
-        this.peers = new GrpcPeerClient(channels, clock);
+        this.peers = new GrpcPeerClient(channels, image, clock);
         this.producerIds = new ProducerIds(ports.control(), controller, incarnation::epoch);
         this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
     }

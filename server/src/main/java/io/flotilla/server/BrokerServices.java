@@ -22,7 +22,6 @@ import io.flotilla.broker.request.api.metadata.WatchManager;
 import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.request.api.transaction.TransactionAdminApi;
 import io.flotilla.broker.request.api.transaction.TransactionApi;
-import io.flotilla.broker.request.api.transaction.TransactionRouter;
 import io.flotilla.broker.request.network.ForwardedProduceCall;
 import io.flotilla.broker.request.rpc.admin.AdminService;
 import io.flotilla.broker.request.rpc.admin.MetadataService;
@@ -75,6 +74,7 @@ final class BrokerServices {
     final QueueApi queues;
     final QueueAdminApi queueAdmin;
     final InternalTopicCreator kvTopic;
+    final InternalTopicCreator transactionTopic;
     final KvApi kv;
     final List<ServerServiceDefinition> client;
     final List<ServerServiceDefinition> internal;
@@ -98,11 +98,12 @@ final class BrokerServices {
         this.metadata = new MetadataApi(applied, revisions, watch, controller, base.security.authorizer());
         InternalTopicCreator offsetsTopic = coordinator.topicCreator(controller, revisions);
         this.groups = coordinator.api(offsetsTopic);
-        TransactionRouter router = transactionEngine.router(controller, revisions);
+        this.transactionTopic = transactionEngine.topicCreator(controller, revisions);
         this.isolation = isolationDetector(base);
-        this.transactions = new TransactionApi(router, kvEngine.router, isolation, base.security.authorizer());
+        this.transactions =
+                new TransactionApi(transactionEngine.router, kvEngine.router, isolation, base.security.authorizer());
         this.transactionAdmin = transactionEngine.adminApi();
-        this.kafkaTransactions = transactionEngine.kafkaApi(router, offsetsTopic);
+        this.kafkaTransactions = transactionEngine.kafkaApi(offsetsTopic);
 
         var forwardedLogs = new LogService(
                         path(base, lookups, rpc, INTERNAL, base.traffic.ofClients()), ids, base.ports.messages())
@@ -147,7 +148,7 @@ final class BrokerServices {
                 base.clock,
                 base.security.authorizer(),
                 shares.admin::topicsOf,
-                shares.router::toCoordinator);
+                shares::toCoordinator);
     }
 
     /** @param own the services that calls to this broker reach, in process */

@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.group.core.assignor.RangeAssignor;
 import io.flotilla.broker.coordinator.group.core.assignor.UniformAssignor;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
@@ -24,6 +25,7 @@ import io.flotilla.broker.request.api.share.ShareLagCollector;
 import io.flotilla.broker.request.rpc.group.CoordinationService;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
 import io.flotilla.server.config.Groups;
 import io.flotilla.server.metrics.GroupQuotaMetrics;
 import io.flotilla.server.metrics.MetricGroup;
@@ -120,7 +122,9 @@ final class GroupEngine {
     }
 
     GroupApi api(InternalTopicCreator topic) {
-        GroupRequestRouter queries = new GroupRequestRouter(base.peers, base.image, offsetsPartitions, base.image);
+        var method = base.peers.method(CoordinationServiceGrpc.getCoordinateMethod());
+        var queries = new GroupRequestRouter(
+                new Router<>(offsetsPartitions, topic::ensureExists, base.calls, method), base.peers);
         return new GroupApi(shards, queries, topic, offsetsPartitions, base.image, base.security.authorizer());
     }
 

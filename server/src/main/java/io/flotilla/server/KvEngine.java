@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
@@ -8,7 +9,7 @@ import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.peer.GrpcChannels;
-import io.flotilla.broker.peer.GrpcPeerMethod;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.InternalTopicGrower;
@@ -47,21 +48,11 @@ final class KvEngine {
                         locator),
                 base.config.kv().store(),
                 base.security.authorizer());
-        var method = new GrpcPeerMethod<>(
-                KvStoreServiceGrpc.getKvMethod(),
-                base.config.nodeId(),
-                store::handle,
-                base.ports.lookups(),
-                channels,
-                base.image);
+        var method = new GrpcPeerClient(channels, base.image, base.clock)
+                .method(KvStoreServiceGrpc.getKvMethod())
+                .withLocal(base.config.nodeId(), store::handle, base.ports.lookups());
         this.router = new KvRouter(
-                () -> topicCreator.get().ensureExists(),
-                locator,
-                (broker, request, timeoutMs) -> method.call(
-                        broker,
-                        request.setClusterId(base.image.get().clusterId()).build(),
-                        timeoutMs),
-                base.clock);
+                new Router<>(locator, () -> topicCreator.get().ensureExists(), base.calls, method), base.clock);
     }
 
     InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {

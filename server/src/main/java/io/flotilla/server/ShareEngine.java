@@ -1,18 +1,17 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.RetentionPoller;
 import io.flotilla.broker.coordinator.share.SharePartitionManager;
 import io.flotilla.broker.coordinator.share.SharePorts;
 import io.flotilla.broker.coordinator.share.ShareQuota;
 import io.flotilla.broker.peer.GrpcChannels;
-import io.flotilla.broker.peer.GrpcPeerMethod;
-import io.flotilla.broker.peer.SharePeers;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.group.PartitionLagClient;
 import io.flotilla.broker.request.api.share.KafkaShareApi;
 import io.flotilla.broker.request.api.share.PeerShareHandler;
 import io.flotilla.broker.request.api.share.ShareAdminApi;
-import io.flotilla.broker.request.api.share.ShareRouter;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.broker.request.rpc.share.ShareServices;
@@ -29,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 final class ShareEngine {
 
     final ShareQuota quota;
-    final ShareRouter router;
+    final Router<ShareRequest, ShareResponse> router;
     final SharePartitionManager partitions;
     final RetentionPoller retention;
     final KafkaShareApi kafka;
@@ -45,16 +44,10 @@ final class ShareEngine {
         this.base = base;
         this.quota = new ShareQuota(base.config.groups().quota().shareBytesMax());
         this.channels = new GrpcChannels(base.ports.channels());
-        var method = new GrpcPeerMethod<>(
-                ShareServiceGrpc.getShareMethod(),
-                base.config.nodeId(),
-                this::handle,
-                base.ports.lookups(),
-                channels,
-                base.image);
-        SharePeers peers = (broker, request, timeoutMs) -> method.call(
-                broker, request.setClusterId(base.image.get().clusterId()).build(), timeoutMs);
-        this.router = new ShareRouter(offsetsTopic, groups.offsetsPartitions, peers, base.image, base.ports.lookups());
+        var method = new GrpcPeerClient(channels, base.image, base.clock)
+                .method(ShareServiceGrpc.getShareMethod())
+                .withLocal(base.config.nodeId(), this::handle, base.ports.lookups());
+        this.router = new Router<>(groups.offsetsPartitions, offsetsTopic::ensureExists, base.calls, method);
         this.partitions = new SharePartitionManager(
                 new SharePorts(
                         base.config.nodeId(),
@@ -62,11 +55,11 @@ final class ShareEngine {
                         base.image,
                         base.registry::find,
                         base.ports.readers(),
-                        router::toCoordinator,
+                        this::toCoordinator,
                         new DeadLetterPublisher(publish, base.image, base.security.authorizer()),
                         quota),
                 base.ports.gatewayLoops());
-        this.retention = new RetentionPoller(router::toCoordinator, base.ports.lookups(), quota.limitBytes() / 4);
+        this.retention = new RetentionPoller(this::toCoordinator, base.ports.lookups(), quota.limitBytes() / 4);
         this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image);
         this.handler = new PeerShareHandler(
                 groups.shards,
@@ -78,6 +71,10 @@ final class ShareEngine {
                 router,
                 new PartitionLagClient(base.peers, base.image),
                 base.security.authorizer());
+    }
+
+    CompletableFuture<ShareResponse> toCoordinator(ShareRequest.Builder request) {
+        return router.toCoordinator(request.getGroup(), request.build());
     }
 
     private CompletableFuture<ShareResponse> handle(ShareRequest request) {

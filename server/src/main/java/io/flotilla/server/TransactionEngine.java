@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.PartitionShardLog;
@@ -12,8 +13,7 @@ import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.peer.GrpcChannels;
-import io.flotilla.broker.peer.GrpcTransactionPeers;
-import io.flotilla.broker.peer.TransactionPeers;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.broker.request.api.InternalTopicCreator;
@@ -24,17 +24,20 @@ import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.request.api.transaction.PeerTransactionHandler;
 import io.flotilla.broker.request.api.transaction.TransactionAdminApi;
 import io.flotilla.broker.request.api.transaction.TransactionDescriptions;
-import io.flotilla.broker.request.api.transaction.TransactionRouter;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.broker.request.rpc.transaction.TransactionServices;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.proto.internal.v1.ForwardTransactionRequest;
+import io.flotilla.proto.internal.v1.ForwardTransactionResponse;
+import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.server.config.Transactions;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.TransactionMetrics;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
@@ -51,11 +54,14 @@ final class TransactionEngine {
     /** Separate from the broker's other channels, so that markers do not wait behind replicated batches. */
     private final GrpcChannels channels;
 
-    private final TransactionPeers peers;
+    final Router<ForwardTransactionRequest, ForwardTransactionResponse> router;
     private final TransactionCoordinatorService coordinator;
 
     /** @param ownService the result of {@link #internal}, for this broker's calls to itself */
-    TransactionEngine(BrokerContext base, Supplier<ServerServiceDefinition> ownService) {
+    TransactionEngine(
+            BrokerContext base,
+            Supplier<ServerServiceDefinition> ownService,
+            Supplier<InternalTopicCreator> topicCreator) {
         this.base = base;
         Transactions config = base.config.transactions();
         InternalTopic topic = InternalTopic.TRANSACTION_STATE;
@@ -65,10 +71,21 @@ final class TransactionEngine {
         this.channels = new GrpcChannels(endpoint -> endpoint.equals(self)
                 ? base.ports.loopback().apply(List.of(ownService.get()))
                 : base.ports.channels().apply(endpoint));
-        this.peers = new GrpcTransactionPeers(channels, base.image);
-        this.client = new CoordinatorClient(peers, locator, base.image, loop);
+        var peers = new GrpcPeerClient(channels, base.image, base.clock);
+        this.router = new Router<>(
+                locator,
+                () -> topicCreator.get().ensureExists(),
+                base.calls,
+                peers.method(TransactionCoordinationServiceGrpc.getForwardTransactionMethod()));
+        this.client = new CoordinatorClient(router, peers, loop);
         this.quota = new TransactionQuota(config.bytesMax());
         var groups = new CoordinatorLocator(InternalTopic.OFFSETS, base.image, base.image);
+        // Markers create no topic: a group joins a transaction only after its topic exists.
+        var markers = new Router<>(
+                groups,
+                () -> CompletableFuture.completedFuture(true),
+                base.calls,
+                peers.method(TransactionCoordinationServiceGrpc.getWriteMarkersMethod()));
         ControlLoop timers = base.ports.lookups();
         this.coordinator = new TransactionCoordinatorService(
                 new CoordinatorRuntime.Ports(
@@ -79,7 +96,7 @@ final class TransactionEngine {
                                 topic, base.registry::find, base.ports.readers().cached(), base.clock),
                         locator),
                 new TransactionCoordinatorService.Dependencies(
-                        new MarkerSender(peers, base.image, groups, timers), base.producerIds::next, timers),
+                        new MarkerSender(markers, timers), base.producerIds::next, timers),
                 config.coordinator(),
                 quota);
     }
@@ -95,7 +112,8 @@ final class TransactionEngine {
 
     /** Must be notified after the image is published, so that the retries go to the new leaders. */
     MetadataListener peerListener() {
-        return change -> channels.abortCallsToFenced(change, base.config.nodeId());
+        return change -> channels.abortCallsToFenced(
+                change.before().brokers(), change.after().brokers(), base.config.nodeId());
     }
 
     MetadataListener stateTopicGrower() {
@@ -106,26 +124,25 @@ final class TransactionEngine {
                 base.config.transactions().topic().replicationFactor());
     }
 
-    TransactionRouter router(GrpcControllerForwarder controller, RevisionWaiter revisions) {
-        var topic = new InternalTopicCreator(
+    InternalTopicCreator topicCreator(GrpcControllerForwarder controller, RevisionWaiter revisions) {
+        return new InternalTopicCreator(
                 InternalTopic.TRANSACTION_STATE,
                 controller,
                 revisions,
                 base.image,
                 new InternalTopicCreator.Environment(base.clock, base.ports.uuids()),
                 base.config.transactions().topic());
-        return new TransactionRouter(topic, locator, peers, base.image);
     }
 
     TransactionAdminApi adminApi() {
-        return new TransactionAdminApi(locator, peers, base.security.authorizer());
+        return new TransactionAdminApi(router, base.security.authorizer());
     }
 
     MetricGroup metrics() {
         return new TransactionMetrics(coordinator, quota, base.clock);
     }
 
-    KafkaTransactionApi kafkaApi(TransactionRouter router, InternalTopicCreator offsetsTopic) {
+    KafkaTransactionApi kafkaApi(InternalTopicCreator offsetsTopic) {
         return new KafkaTransactionApi(coordinator, router, offsetsTopic, base.security.authorizer());
     }
 

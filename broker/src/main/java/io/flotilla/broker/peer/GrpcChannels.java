@@ -1,8 +1,8 @@
 package io.flotilla.broker.peer;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.BrokersImage;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -78,22 +78,17 @@ public final class GrpcChannels implements AutoCloseable {
     }
 
     /**
-     * Fails the calls to the other brokers that this change fences. A silent broker would hold each until its deadline.
+     * Closes the channels of the other brokers that have been fenced, and fails their calls. After a network partition,
+     * a new connection works sooner than one whose retransmissions have backed off.
      */
-    public void abortCallsToFenced(MetadataChange change, int self) {
-        for (BrokerRegistration broker : change.before().brokers().all()) {
+    public void abortCallsToFenced(BrokersImage before, BrokersImage after, int self) {
+        for (BrokerRegistration broker : before.all()) {
             if (broker.brokerId() != self
                     && !broker.fenced()
-                    && change.after()
-                            .brokers()
-                            .broker(broker.brokerId())
+                    && after.broker(broker.brokerId())
                             .map(BrokerRegistration::fenced)
                             .orElse(true)) {
-                change.before()
-                        .brokers()
-                        .internalEndpoint(broker.brokerId())
-                        .map(this::remove)
-                        .ifPresent(ManagedChannel::shutdownNow);
+                before.internalEndpoint(broker.brokerId()).map(this::remove).ifPresent(ManagedChannel::shutdownNow);
             }
         }
     }

@@ -1,139 +1,138 @@
 package io.flotilla.broker.peer;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
-import com.google.common.util.concurrent.ListenableFuture;
-import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.internal.v1.CompareReplicaRequest;
-import io.flotilla.proto.internal.v1.CompareReplicaResponse;
-import io.flotilla.proto.internal.v1.CoordinateRequest;
-import io.flotilla.proto.internal.v1.CoordinateResponse;
-import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
-import io.flotilla.proto.internal.v1.DigestReplicaRequest;
-import io.flotilla.proto.internal.v1.DigestReplicaResponse;
-import io.flotilla.proto.internal.v1.GetTrafficRequest;
-import io.flotilla.proto.internal.v1.GetTrafficResponse;
-import io.flotilla.proto.internal.v1.ListLogDirsRequest;
-import io.flotilla.proto.internal.v1.ListLogDirsResponse;
-import io.flotilla.proto.internal.v1.MeasureLagRequest;
-import io.flotilla.proto.internal.v1.MeasureLagResponse;
-import io.flotilla.proto.internal.v1.MoveLogsRequest;
-import io.flotilla.proto.internal.v1.MoveLogsResponse;
-import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
-import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
-import io.flotilla.proto.internal.v1.TrimReplicaRequest;
-import io.flotilla.proto.internal.v1.TrimReplicaResponse;
-import io.flotilla.proto.internal.v1.WhoAreYouRequest;
-import io.flotilla.proto.internal.v1.WhoAreYouResponse;
-import io.grpc.Channel;
+import io.grpc.CallOptions;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
-import io.grpc.stub.AbstractStub;
-import java.util.Objects;
+import io.grpc.MethodDescriptor;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
-/** Calls other brokers over gRPC. Thread-safe; does not own the channels. */
-public final class GrpcPeerClient implements PeerClient {
-    private static final long MS = 1_000_000L;
+/**
+ * Calls any method on the internal listener of any broker, including this one, and sets the request's
+ * {@code cluster_id} if it has one. Thread-safe; does not own the channels.
+ *
+ * @param image the applied metadata
+ */
+public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> image, Clock clock) {
     /** Used if the caller has no deadline; digests read whole logs. */
     private static final long DEFAULT_TIMEOUT_MS = 300_000;
 
-    private final GrpcChannels channels;
-    private final Clock clock;
-
-    public GrpcPeerClient(GrpcChannels channels, Clock clock) {
-        this.channels = channels;
-        this.clock = clock;
+    /** A unary method. */
+    public <Q, R> PeerMethod<Q, R> method(MethodDescriptor<Q, R> method) {
+        return streaming(method, response -> true, response -> {});
     }
 
-    @Override
-    public CompletableFuture<DigestReplicaResponse> digestReplica(Target target, DigestReplicaRequest request) {
-        return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.digestReplica(request));
-    }
-
-    @Override
-    public CompletableFuture<CompareReplicaResponse> compareReplica(Target target, CompareReplicaRequest request) {
-        return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.compareReplica(request));
-    }
-
-    @Override
-    public CompletableFuture<TrimReplicaResponse> trimReplica(Target target, TrimReplicaRequest request) {
-        return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.trimReplica(request));
-    }
-
-    @Override
-    public CompletableFuture<ListLogDirsResponse> listLogDirs(Target target, ListLogDirsRequest request) {
-        return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.listLogDirs(request));
-    }
-
-    @Override
-    public CompletableFuture<GetTrafficResponse> getTraffic(Target target, GetTrafficRequest request) {
-        return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.getTraffic(request));
-    }
-
-    @Override
-    public CompletableFuture<MoveLogsResponse> moveLogs(Target target, MoveLogsRequest request) {
-        return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.moveLogs(request));
-    }
-
-    @Override
-    public CompletableFuture<MeasureLagResponse> measureLag(Target target, MeasureLagRequest request) {
-        return send(target, ReplicationServiceGrpc::newFutureStub, stub -> stub.measureLag(request));
-    }
-
-    @Override
-    public CompletableFuture<CoordinateResponse> coordinate(Target target, CoordinateRequest request) {
-        return send(target, CoordinationServiceGrpc::newFutureStub, stub -> stub.coordinate(request));
-    }
-
-    @Override
-    public CompletableFuture<WhoAreYouResponse> whoAreYou(Target target) {
-        return send(
-                target, ProbeServiceGrpc::newFutureStub, stub -> stub.whoAreYou(WhoAreYouRequest.getDefaultInstance()));
-    }
-
-    private <S extends AbstractStub<S>, R> CompletableFuture<R> send(
-            Target target, Function<Channel, S> newStub, Function<S, ListenableFuture<R>> call) {
-        int broker = target.brokerId();
-        Endpoint endpoint = target.image().brokers().internalEndpoint(broker).orElse(null);
-        if (endpoint == null) {
-            return CompletableFuture.failedFuture(
-                    FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "broker " + broker + " is not registered")
-                            .exception());
-        }
-        ManagedChannel channel = channels.to(endpoint);
-        CompletableFuture<R> response = new CompletableFuture<>();
-        Futures.addCallback(
-                call.apply(newStub.apply(channel).withDeadlineAfter(target.timeoutMs(), TimeUnit.MILLISECONDS)),
-                new FutureCallback<R>() {
-                    @Override
-                    public void onSuccess(@Nullable R result) {
-                        response.complete(Objects.requireNonNull(result, "gRPC returned a null response"));
+    /** A server-streaming method. Its result is the last response; {@code onEarlier} receives the others. */
+    public <Q, R> PeerMethod<Q, R> streaming(
+            MethodDescriptor<Q, R> method, Predicate<R> isLast, Consumer<R> onEarlier) {
+        return (brokerId, request, timeoutMs) -> {
+            Endpoint endpoint = image.get().brokers().internalEndpoint(brokerId).orElse(null);
+            if (endpoint == null) {
+                return CompletableFuture.failedFuture(unavailable(brokerId).exception());
+            }
+            var observer = new Observer<>(endpoint, channels, isLast, onEarlier);
+            // In the root context, so that the end of the client call that this thread is serving does not cancel it.
+            Context.ROOT.run(() -> {
+                var call = observer.channel.newCall(
+                        method, CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS));
+                if (method.getType().serverSendsOneMessage()) {
+                    ClientCalls.asyncUnaryCall(call, withClusterId(request), observer);
+                } else {
+                    ClientCalls.asyncServerStreamingCall(call, withClusterId(request), observer);
+                }
+                var unused = observer.result.whenComplete((response, failure) -> {
+                    if (failure != null && !observer.failed) {
+                        call.cancel("the caller has stopped waiting", null);
                     }
-
-                    @Override
-                    public void onFailure(Throwable failure) {
-                        channels.failed(endpoint, channel, failure);
-                        response.completeExceptionally(
-                                StatusErrors.ofFailure(failure).exception());
-                    }
-                },
-                MoreExecutors.directExecutor());
-        return response;
+                });
+            });
+            return observer.result;
+        };
     }
 
-    @Override
+    /** The time until the caller's deadline: at least 1 ms, and 5 minutes if it has none. */
     public long remainingMs(CallContext caller) {
         return caller.deadlineNanos() == Long.MAX_VALUE
                 ? DEFAULT_TIMEOUT_MS
-                : Math.max(1, (caller.deadlineNanos() - clock.nanos()) / MS);
+                : Math.max(1, TimeUnit.NANOSECONDS.toMillis(caller.deadlineNanos() - clock.nanos()));
+    }
+
+    @SuppressWarnings("unchecked") // a message's builder builds the same type
+    private <Q> Q withClusterId(Q request) {
+        if (request instanceof Message message) {
+            FieldDescriptor field = message.getDescriptorForType().findFieldByName("cluster_id");
+            if (field != null) {
+                return (Q) message.toBuilder()
+                        .setField(field, image.get().clusterId())
+                        .build();
+            }
+        }
+        return request;
+    }
+
+    private static FlotillaError unavailable(int brokerId) {
+        return FlotillaError.notApplied(
+                ErrorCode.LEADER_NOT_AVAILABLE,
+                brokerId == PartitionState.NO_LEADER
+                        ? "the partition has no leader at the moment"
+                        : "broker " + brokerId + " is not registered");
+    }
+
+    private static final class Observer<R> implements StreamObserver<R> {
+        final CompletableFuture<R> result = new CompletableFuture<>();
+        final ManagedChannel channel;
+        volatile boolean failed;
+        private final Endpoint endpoint;
+        private final GrpcChannels channels;
+        private final Predicate<R> isLast;
+        private final Consumer<R> onEarlier;
+
+        Observer(Endpoint endpoint, GrpcChannels channels, Predicate<R> isLast, Consumer<R> onEarlier) {
+            this.endpoint = endpoint;
+            this.channels = channels;
+            this.channel = channels.to(endpoint);
+            this.isLast = isLast;
+            this.onEarlier = onEarlier;
+        }
+
+        @Override
+        public void onNext(R response) {
+            if (isLast.test(response)) {
+                result.complete(response);
+            } else {
+                onEarlier.accept(response);
+            }
+        }
+
+        @Override
+        public void onError(Throwable failure) {
+            failed = true;
+            channels.failed(endpoint, channel, failure);
+            result.completeExceptionally(StatusErrors.ofFailure(failure).exception());
+        }
+
+        @Override
+        public void onCompleted() {
+            if (!result.isDone()) {
+                onError(FlotillaError.unknown(
+                                ErrorCode.UNKNOWN_SERVER_ERROR, endpoint + " ended the call without a result")
+                        .exception());
+            }
+        }
     }
 }

@@ -1,7 +1,4 @@
-/**
- * Requests to other brokers and to the active controller: two interfaces and their gRPC clients. Must not know the
- * request layer.
- */
+/** Requests to other brokers and to the active controller. Must not know the request layer. */
 @NullMarked
 package io.flotilla.broker.peer;
 

@@ -39,12 +39,12 @@ class GrpcChannelsTest {
             Future<?> fenced = unansweredCall(channels, 2);
             Future<?> other = unansweredCall(channels, 3);
 
+            var change = Cluster.change(
+                    Cluster.threeBrokers(),
+                    new BrokerSet(Cluster.broker(1, 1).withFenced(true)),
+                    new BrokerSet(Cluster.broker(2, 2).withFenced(true)));
             channels.abortCallsToFenced(
-                    Cluster.change(
-                            Cluster.threeBrokers(),
-                            new BrokerSet(Cluster.broker(1, 1).withFenced(true)),
-                            new BrokerSet(Cluster.broker(2, 2).withFenced(true))),
-                    1);
+                    change.before().brokers(), change.after().brokers(), 1);
 
             assertThat(fenced)
                     .failsWithin(Duration.ofSeconds(30))

@@ -250,7 +250,7 @@ public final class QueueAdminApi {
                             .setEndOffset(ends.get(id.partition())));
             return call.retry(
                     "the leader of partition " + id.partition(),
-                    () -> shares.router().toLeader(id, request));
+                    () -> shares.router().toLeader(id, request.build()));
         });
         return QueueCall.partlyApplied(purged)
                 .thenApply(responses -> responses.stream()

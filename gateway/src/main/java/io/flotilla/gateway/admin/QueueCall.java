@@ -125,7 +125,8 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
     CompletableFuture<ShareResponse> toCoordinator(String group, ShareRequest.Builder request) {
         return retry(
                 "the coordinator of group '" + group + "'",
-                () -> shares.router().toCoordinator(request.setGroup(group)));
+                () -> shares.router()
+                        .toCoordinator(group, request.setGroup(group).build()));
     }
 
     /** Empty if the group does not exist. */
@@ -206,12 +207,15 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
      */
     CompletableFuture<?> createSharePartitions(TopicImage topic) {
         Function<PartitionId, CompletableFuture<ShareResponse>> create = id -> shares.router()
-                .toCoordinator(ShareRequest.newBuilder()
-                        .setGroup(topic.name())
-                        .setLoad(LoadShareState.newBuilder()
-                                .setPartition(ShareGroups.message(id))
-                                .setLeaderEpoch(-1)
-                                .setInitialOffset(0)));
+                .toCoordinator(
+                        topic.name(),
+                        ShareRequest.newBuilder()
+                                .setGroup(topic.name())
+                                .setLoad(LoadShareState.newBuilder()
+                                        .setPartition(ShareGroups.message(id))
+                                        .setLeaderEpoch(-1)
+                                        .setInitialOffset(0))
+                                .build());
         return retry(
                 "the coordinator of group '" + topic.name() + "'",
                 () -> startOffsets(topic.name())

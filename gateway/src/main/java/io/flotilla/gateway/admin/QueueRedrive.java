@@ -165,7 +165,7 @@ final class QueueRedrive {
                         .setWaitMs(WAIT_MS));
         return call.shares()
                 .router()
-                .toLeader(id, request)
+                .toLeader(id, request.build())
                 .thenComposeAsync(locked -> onLocked(id, locked.getAcquired()), call.loop());
     }
 

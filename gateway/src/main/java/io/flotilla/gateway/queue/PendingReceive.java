@@ -1,10 +1,11 @@
 package io.flotilla.gateway.queue;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.share.ShareRouter;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -69,7 +70,7 @@ final class PendingReceive {
 
     private final GatewayContext context;
     private final ControlLoop loop;
-    private final ShareRouter router;
+    private final Router<ShareRequest, ShareResponse> router;
     private final Map<Integer, Long> slowUntilNanos;
     private final LeaderRanking ranking;
     private final ReceiveRequest request;
@@ -105,7 +106,12 @@ final class PendingReceive {
     private long backoffNanos = BACKOFF_NANOS_MIN;
     private int rotation;
 
-    private record Target(int broker, Collection<SharePartitionId> partitions) {}
+    private record Target(int broker, Collection<SharePartitionId> partitions) {
+        InFlightCalls.Target asLeader() {
+            return new InFlightCalls.Target(
+                    broker, partitions.stream().map(ShareGroups::partitionId).toList());
+        }
+    }
 
     /**
      * @param slowUntilNanos shared by all requests: by broker id, until when a leader is asked last
@@ -114,7 +120,7 @@ final class PendingReceive {
     PendingReceive(
             GatewayContext context,
             ControlLoop loop,
-            ShareRouter router,
+            Router<ShareRequest, ShareResponse> router,
             Map<Integer, Long> slowUntilNanos,
             LeaderRanking ranking,
             ReceiveRequest request,
@@ -202,7 +208,7 @@ final class PendingReceive {
         endRound();
     }
 
-    /** The call is never cancelled: records in a dropped response would stay locked. */
+    /** The call is never cancelled, even if its leader moves: records in a dropped response would stay locked. */
     private void ask(Target target) {
         if (!context.budget().makeRoom(context.budget().responseAllowance())) {
             throw FlotillaError.notApplied(
@@ -213,14 +219,15 @@ final class PendingReceive {
                     .exception();
         }
         asking = true;
-        CompletableFuture<ShareResponse> response = call(target, Math.max(1, request.getMaxRecords()), 0);
+        CompletableFuture<ShareResponse> call = call(target, Math.max(1, request.getMaxRecords()), 0);
+        CompletableFuture<ShareResponse> response = router.calls().failOnMove(target.asLeader(), call.copy());
         ControlLoop.Timer timer = loop.after(
                 SLOW_NANOS,
                 () -> run(() -> {
                     if (!response.isDone()) {
                         slowUntilNanos.put(
                                 target.broker(),
-                                context.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(ShareRouter.TIMEOUT_MS));
+                                context.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(Router.TIMEOUT_MS));
                         overdue.add(target.broker());
                         asking = false;
                         tryNext();
@@ -234,10 +241,10 @@ final class PendingReceive {
             handle.run();
             tryNext();
         };
-        then(
-                response,
-                acquired -> onEnded.accept(() -> onAcquired(target, acquired.getAcquired())),
-                failure -> onEnded.accept(() -> onFailure(failure)));
+        then(response, acquired -> onEnded.accept(() -> onAcquired(target, acquired.getAcquired())), failure -> {
+            then(call, late -> deliver(late.getAcquired().getRecordsList()), same -> {});
+            onEnded.accept(() -> onFailure(failure));
+        });
     }
 
     private CompletableFuture<ShareResponse> call(Target target, int recordsMax, int waitMs) {
@@ -258,11 +265,14 @@ final class PendingReceive {
             wokenBy.remove(target.broker());
             acquire.setWokenBy(waker);
         }
-        return router.peers()
+        return router.method()
                 .call(
                         target.broker(),
-                        ShareRequest.newBuilder().setGroup(request.getGroup()).setAcquire(acquire),
-                        waitMs + ShareRouter.TIMEOUT_MS);
+                        ShareRequest.newBuilder()
+                                .setGroup(request.getGroup())
+                                .setAcquire(acquire)
+                                .build(),
+                        waitMs + Router.TIMEOUT_MS);
     }
 
     private void onAcquired(Target target, AcquiredRecords acquired) {
@@ -274,11 +284,7 @@ final class PendingReceive {
                 acquired.getSinceMs(),
                 context.clock().nanos());
         if (acquired.getRecordsCount() > 0) {
-            if (!result.complete(ReceiveResponse.newBuilder()
-                    .addAllRecords(acquired.getRecordsList())
-                    .build())) {
-                undo(acquired.getRecordsList());
-            }
+            deliver(acquired.getRecordsList());
             return;
         } else if (acquired.hasError()) {
             onFailure(Errors.ofMessage(acquired.getError()));
@@ -289,6 +295,14 @@ final class PendingReceive {
             Set<SharePartitionId> partitions = empty.computeIfAbsent(target.broker(), broker -> new LinkedHashSet<>());
             partitions.addAll(target.partitions());
             acquired.getFailedList().forEach(partitions::remove);
+        }
+    }
+
+    private void deliver(List<ReceivedRecord> records) {
+        if (!records.isEmpty()
+                && !result.complete(
+                        ReceiveResponse.newBuilder().addAllRecords(records).build())) {
+            undo(records);
         }
     }
 
@@ -305,7 +319,10 @@ final class PendingReceive {
                 undo.addAcknowledgementsBuilder().setOffset(receipt.offset()).setLockId(receipt.lockId()));
         var unused = router.toLeader(
                 partition,
-                ShareRequest.newBuilder().setGroup(request.getGroup()).setAcknowledge(undo));
+                ShareRequest.newBuilder()
+                        .setGroup(request.getGroup())
+                        .setAcknowledge(undo)
+                        .build());
     }
 
     private void onFailure(FlotillaError cause) {
@@ -344,9 +361,9 @@ final class PendingReceive {
         cancelWaits();
         int generation = waitGeneration;
         empty.forEach((broker, partitions) -> {
-            CompletableFuture<ShareResponse> wait =
-                    call(new Target(broker, partitions), 0, (int) TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1);
-            waits.add(wait);
+            var target = new Target(broker, partitions);
+            CompletableFuture<ShareResponse> wait = call(target, 0, (int) TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1);
+            waits.add(router.calls().failOnMove(target.asLeader(), wait));
             Runnable onEnded = () -> {
                 if (generation == waitGeneration) {
                     startRound(OptionalInt.of(broker));

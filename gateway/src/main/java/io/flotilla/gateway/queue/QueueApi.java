@@ -1,11 +1,11 @@
 package io.flotilla.gateway.queue;
 
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.share.ShareRouter;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
@@ -53,7 +53,7 @@ public final class QueueApi {
     private static final int PARTITION_BYTES = 256;
 
     private final GatewayContext context;
-    private final ShareRouter router;
+    private final Router<ShareRequest, ShareResponse> router;
     private final Authorizer authorizer;
     private final AtomicInteger calls = new AtomicInteger();
     private final AtomicInteger unaryCalls = new AtomicInteger();
@@ -65,7 +65,7 @@ public final class QueueApi {
     /** By broker id: until when a leader that did not respond in time is asked last. */
     private final Map<Integer, Long> slowUntilNanos = new ConcurrentHashMap<>();
 
-    public QueueApi(GatewayContext context, ShareRouter router, Authorizer authorizer) {
+    public QueueApi(GatewayContext context, Router<ShareRequest, ShareResponse> router, Authorizer authorizer) {
         this.context = context;
         this.router = router;
         this.authorizer = authorizer;
@@ -229,7 +229,8 @@ public final class QueueApi {
                                         batch.partition,
                                         ShareRequest.newBuilder()
                                                 .setGroup(group)
-                                                .setAcknowledge(batch.records))
+                                                .setAcknowledge(batch.records)
+                                                .build())
                                 .thenApply(ShareResponse::getAcknowledged)));
     }
 

@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.request.api.kv.KvRouter;
 import io.flotilla.broker.request.network.CallMemory;
@@ -110,9 +112,11 @@ class WatchSessionTest {
                 .withTopics(MetadataImage.EMPTY.topics().with(topic))
                 .withRevision(1);
         return new KvRouter(
-                () -> CompletableFuture.completedFuture(image),
-                new CoordinatorLocator(KvCoordinatorService.TOPIC, () -> image, (broker, listener) -> ""),
-                (broker, request, timeoutMs) -> respond(request.build()),
+                new Router<>(
+                        new CoordinatorLocator(KvCoordinatorService.TOPIC, () -> image, (broker, listener) -> ""),
+                        () -> CompletableFuture.completedFuture(image),
+                        new InFlightCalls(() -> image),
+                        (broker, request, timeoutMs) -> respond(request)),
                 new ManualLoop());
     }
 

@@ -3,8 +3,10 @@ package io.flotilla.gateway.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
-import io.flotilla.broker.request.api.share.ShareRouter;
+import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
@@ -34,6 +36,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -47,6 +50,8 @@ class QueueApiTest {
     private final ManualLoop loop = new ManualLoop();
     private final MemoryBudget budget = new MemoryBudget(64 << 20, 10_000, loop);
     private final List<Leader> leaders = List.of(new Leader(0), new Leader(1), new Leader(2));
+    private MetadataImage image = MetadataImage.EMPTY;
+    private final InFlightCalls calls = new InFlightCalls(() -> image);
     private final QueueApi api = api();
 
     private final class Leader {
@@ -125,6 +130,42 @@ class QueueApiTest {
         for (int i = 0; i < 6; i++) {
             assertThat(partitionOf(receive(0))).isEqualTo(1);
         }
+    }
+
+    @Test
+    void receiveAsksTheNewLeaderOnceAFrozenOneIsReplacedAndReturnsItsLateRecords() {
+        leaders.get(0).frozen = true;
+        var received = receive(20_000);
+        loop.pass(1_000);
+
+        leaders.get(1).records = 1;
+        moveFirstPartitionTo(1);
+        loop.pass(50);
+        assertThat(partitionOf(received)).isEqualTo(1);
+
+        leaders.get(0).thawWith(1);
+        loop.pass(0);
+        assertThat(leaders.get(1).undone).isEqualTo(1);
+    }
+
+    @Test
+    void waitAtAReplacedLeaderEndsAtOnce() {
+        var received = receive(20_000);
+        loop.pass(1_000);
+
+        leaders.get(1).records = 1;
+        moveFirstPartitionTo(1);
+        loop.pass(0);
+
+        assertThat(partitionOf(received)).isEqualTo(1);
+    }
+
+    private void moveFirstPartitionTo(int broker) {
+        MetadataImage before = image;
+        TopicImage topic = before.topics().named("jobs").orElseThrow();
+        image = before.withTopics(
+                before.topics().with(topic.withPartition(0, topic.partitions().get(broker))));
+        calls.onChange(new MetadataChange(before, image, Optional.empty()));
     }
 
     @Test
@@ -298,7 +339,7 @@ class QueueApiTest {
             topic = topic.withPartition(
                     id, new PartitionState(List.of(), List.of(), List.of(), id, 0, 0, -1, PartitionPlan.NONE));
         }
-        MetadataImage image = MetadataImage.EMPTY
+        image = MetadataImage.EMPTY
                 .withTopics(MetadataImage.EMPTY.topics().with(topic))
                 .withFeatureLevel(FeatureRange.SHARE_GROUPS);
         var topics = new TopicResolver(
@@ -318,12 +359,11 @@ class QueueApiTest {
                         budget,
                         loop,
                         () -> new UUID(0, 0)),
-                new ShareRouter(
+                new Router<>(
                         null,
                         null,
-                        (broker, request, timeoutMs) -> leaders.get(broker).call(request.build(), timeoutMs),
-                        () -> image,
-                        loop),
+                        calls,
+                        (broker, request, timeoutMs) -> leaders.get(broker).call(request, timeoutMs)),
                 Authorizer.DISABLED);
     }
 }

@@ -5,6 +5,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -22,7 +23,11 @@ public final class CoordinatorLocator {
     private final BrokerEndpoints endpoints;
 
     /** The partition that stores a key. */
-    public record Location(int partition, PartitionState state) {}
+    public record Location(PartitionId id, PartitionState state) {
+        public int partition() {
+            return id.partition();
+        }
+    }
 
     /** @param image the applied metadata */
     public CoordinatorLocator(InternalTopic topic, Supplier<MetadataImage> image, BrokerEndpoints endpoints) {
@@ -48,15 +53,17 @@ public final class CoordinatorLocator {
 
     /** Empty while the topic does not exist. */
     public Optional<Location> locate(String key) {
-        return topic().flatMap(found -> {
-            int number = InternalTopic.partitionOf(key, found.partitions().size());
-            return found.partition(number).map(state -> new Location(number, state));
-        });
+        return topic().flatMap(found ->
+                locate(found, InternalTopic.partitionOf(key, found.partitions().size())));
     }
 
     /** Empty if the topic has no such partition. */
     public Optional<Location> locatePartition(int number) {
-        return topic().flatMap(found -> found.partition(number)).map(state -> new Location(number, state));
+        return topic().flatMap(found -> locate(found, number));
+    }
+
+    private static Optional<Location> locate(TopicImage topic, int number) {
+        return topic.partition(number).map(state -> new Location(new PartitionId(topic.id(), number), state));
     }
 
     /** The address at which the caller reaches a coordinator; empty if that broker lacks the caller's listener. */
@@ -84,8 +91,8 @@ public final class CoordinatorLocator {
     /** The error for all keys of a partition that this broker does not lead in the given image. */
     FlotillaError notCoordinatorOf(int partition, MetadataImage now) {
         return topic.in(now)
-                .flatMap(found -> found.partition(partition))
-                .map(state -> notCoordinator("the requested " + topic.keyType() + "s", new Location(partition, state)))
+                .flatMap(found -> locate(found, partition))
+                .map(location -> notCoordinator("the requested " + topic.keyType() + "s", location))
                 .orElseGet(() -> FlotillaError.notApplied(
                         ErrorCode.NOT_COORDINATOR,
                         "partition " + topic.name() + "-" + partition + " no longer exists"));

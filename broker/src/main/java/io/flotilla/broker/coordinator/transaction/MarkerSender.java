@@ -1,43 +1,36 @@
 package io.flotilla.broker.coordinator.transaction;
 
-import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.peer.TransactionPeers;
-import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.internal.v1.WriteMarkersRequest;
+import io.flotilla.proto.internal.v1.WriteMarkersResponse;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /** Sends the markers of ended transactions to their participants, and retries until all are committed. Thread-safe. */
 public final class MarkerSender {
-    private static final Backoff.Limits BACKOFF = new Backoff.Limits(20, 1_000);
     private static final int DELETED = Integer.MIN_VALUE;
+    private static final Backoff.Limits BACKOFF = new Backoff.Limits(20, 1_000);
 
-    private final TransactionPeers peers;
-    private final Supplier<MetadataImage> image;
-    private final CoordinatorLocator groups;
+    private final Router<WriteMarkersRequest, WriteMarkersResponse> router;
     private final ControlLoop timers;
 
-    /**
-     * @param image the applied metadata
-     * @param groups finds group coordinators
-     */
-    public MarkerSender(
-            TransactionPeers peers, Supplier<MetadataImage> image, CoordinatorLocator groups, ControlLoop timers) {
-        this.peers = peers;
-        this.image = image;
-        this.groups = groups;
+    /** @param router finds group coordinators */
+    public MarkerSender(Router<WriteMarkersRequest, WriteMarkersResponse> router, ControlLoop timers) {
+        this.router = router;
         this.timers = timers;
     }
 
@@ -66,16 +59,14 @@ public final class MarkerSender {
         }
 
         void send(Participants participants, Backoff backoff) {
-            MetadataImage now = image.get();
+            MetadataImage now = router.image();
             Map<Integer, Participants> byBroker = new TreeMap<>();
             for (PartitionId partition : participants.partitions()) {
                 byBroker.merge(
                         leaderOf(partition, now), Participants.ofPartitions(List.of(partition)), Participants::plus);
             }
             for (String group : participants.groups()) {
-                int leader = groups.locate(group)
-                        .map(location -> location.state().leader())
-                        .orElse(PartitionState.NO_LEADER);
+                int leader = router.coordinatorOf(group).orElse(PartitionState.NO_LEADER);
                 byBroker.merge(leader, Participants.ofGroup(group), Participants::plus);
             }
             byBroker.forEach(
@@ -92,24 +83,37 @@ public final class MarkerSender {
 
         private void send(int broker, Participants some, Backoff backoff) {
             if (broker == DELETED || broker == PartitionState.NO_LEADER) {
-                onResponse(some, broker == DELETED ? Participants.NONE : some, backoff);
+                onResponse(broker, some, broker == DELETED ? Participants.NONE : some, backoff);
                 return;
             }
-            peers.writeMarkers(
-                    broker,
-                    WriteMarkersRequest.newBuilder()
-                            .setEnded(TransactionSerde.message(ended.withParticipants(some)))
-                            .setCoordinatorEpoch(coordinatorEpoch),
-                    ResultCallback.of(
-                            response -> onResponse(some, TransactionSerde.participants(response.getFailed()), backoff),
-                            error -> onResponse(some, some, backoff)));
+            var request = WriteMarkersRequest.newBuilder()
+                    .setEnded(TransactionSerde.message(ended.withParticipants(some)))
+                    .setCoordinatorEpoch(coordinatorEpoch);
+            var unused = router.send(target(broker, some), request.build(), Router.TIMEOUT_MS)
+                    .handle((response, failure) ->
+                            failure == null ? TransactionSerde.participants(response.getFailed()) : some)
+                    .thenAccept(failed -> onResponse(broker, some, failed, backoff));
         }
 
-        private void onResponse(Participants sent, Participants failed, Backoff backoff) {
+        private InFlightCalls.Target target(int broker, Participants some) {
+            List<PartitionId> partitions = new ArrayList<>(some.partitions());
+            for (String group : some.groups()) {
+                router.locator().locate(group).ifPresent(location -> partitions.add(location.id()));
+            }
+            return new InFlightCalls.Target(broker, partitions);
+        }
+
+        private void onResponse(int broker, Participants sent, Participants failed, Backoff backoff) {
             if (missing.addAndGet(failed.size() - sent.size()) == 0) {
                 onCommitted.run();
             } else if (!failed.isEmpty() && wanted.getAsBoolean()) {
-                timers.after(backoff.nextNanos(), () -> send(failed, backoff));
+                // A move cuts the backoff short.
+                var waited = new CompletableFuture<Backoff>();
+                timers.after(backoff.nextNanos(), () -> waited.complete(backoff));
+                var unused = router.calls()
+                        .failOnMove(target(broker, failed), waited)
+                        .exceptionally(moved -> new Backoff(BACKOFF))
+                        .thenAccept(next -> send(failed, next));
             }
         }
     }

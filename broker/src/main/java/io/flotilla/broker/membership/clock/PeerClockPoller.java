@@ -3,10 +3,11 @@ package io.flotilla.broker.membership.clock;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.PeerMethod;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.internal.v1.WhoAreYouRequest;
 import io.flotilla.proto.internal.v1.WhoAreYouResponse;
 import java.util.Comparator;
 import java.util.Set;
@@ -27,14 +28,18 @@ public final class PeerClockPoller implements MetadataListener {
     private final int brokerId;
     private final IncarnationId incarnation;
     private final BrokerClock clock;
-    private final PeerClient peers;
+    private final PeerMethod<WhoAreYouRequest, WhoAreYouResponse> peers;
     private final ControlLoop loop;
     private MetadataImage image = MetadataImage.EMPTY;
     private boolean started;
     private volatile boolean stopped;
 
     public PeerClockPoller(
-            int brokerId, IncarnationId incarnation, BrokerClock clock, PeerClient peers, ControlLoop loop) {
+            int brokerId,
+            IncarnationId incarnation,
+            BrokerClock clock,
+            PeerMethod<WhoAreYouRequest, WhoAreYouResponse> peers,
+            ControlLoop loop) {
         this.brokerId = brokerId;
         this.incarnation = incarnation;
         this.clock = clock;
@@ -75,7 +80,7 @@ public final class PeerClockPoller implements MetadataListener {
         for (int peer : polled) {
             long sentAtNanos = clock.nanos();
             // A failed request is repeated in the next round.
-            var unused = peers.whoAreYou(new PeerClient.Target(peer, image, INTERVAL_MS))
+            var unused = peers.call(peer, WhoAreYouRequest.getDefaultInstance(), INTERVAL_MS)
                     .thenAccept(response -> onResponse(peer, sentAtNanos, response));
         }
         loop.after(INTERVAL_NANOS, this::poll);

@@ -1,16 +1,15 @@
 package io.flotilla.broker.replication.verification;
 
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -18,8 +17,7 @@ import java.util.function.ToLongFunction;
  * differ, a second round digests their intersection. Thread-safe.
  */
 final class DigestCollector {
-    private final PeerClient peers;
-    private final Supplier<MetadataImage> image;
+    private final GrpcPeerClient peers;
 
     /** If the replica could not be read, its digest holds the error. */
     record BrokerDigest(int brokerId, DigestReplicaResponse digest) {
@@ -28,12 +26,11 @@ final class DigestCollector {
         }
     }
 
-    DigestCollector(PeerClient peers, Supplier<MetadataImage> image) {
+    DigestCollector(GrpcPeerClient peers) {
         this.peers = peers;
-        this.image = image;
     }
 
-    PeerClient peers() {
+    GrpcPeerClient peers() {
         return peers;
     }
 
@@ -92,9 +89,9 @@ final class DigestCollector {
 
     private CompletableFuture<List<BrokerDigest>> round(
             List<Integer> brokers, DigestReplicaRequest params, long timeoutMs) {
-        MetadataImage now = image.get();
         return CompletableFutures.allAsList(brokers.stream()
-                .map(broker -> peers.digestReplica(new PeerClient.Target(broker, now, timeoutMs), params)
+                .map(broker -> peers.method(ReplicationServiceGrpc.getDigestReplicaMethod())
+                        .call(broker, params, timeoutMs)
                         .handle((digest, failure) -> failure == null
                                 ? new BrokerDigest(broker, digest)
                                 : failed(broker, StatusErrors.ofFailure(failure))))

@@ -1,7 +1,7 @@
 package io.flotilla.broker.replication.verification;
 
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -34,10 +34,10 @@ public final class ReplicaVerifier {
     private final Supplier<MetadataImage> image;
 
     public ReplicaVerifier(
-            PeerClient peers,
+            GrpcPeerClient peers,
             Supplier<MetadataImage> image,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
-        this.digests = new ComparableDigests(new DigestCollector(peers, image), shareCoordinator);
+        this.digests = new ComparableDigests(new DigestCollector(peers), shareCoordinator);
         this.image = image;
     }
 
@@ -59,7 +59,6 @@ public final class ReplicaVerifier {
                         + (topic.partitions().size() - 1) + ", not " + number);
             }
             DigestReplicaRequest params = DigestReplicaRequest.newBuilder()
-                    .setClusterId(now.clusterId())
                     .setTopicId(Ids.bytes(topic.id()))
                     .setPartition(number)
                     .setStartOffset(request.getStartOffsetsOrDefault(number, LOG_START))

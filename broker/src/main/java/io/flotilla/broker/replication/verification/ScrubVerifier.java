@@ -1,6 +1,6 @@
 package io.flotilla.broker.replication.verification;
 
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.replication.isr.DigestComparison;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.verification.DigestCollector.BrokerDigest;
@@ -14,6 +14,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.CompareReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -43,11 +44,11 @@ public final class ScrubVerifier implements ReplicaComparator {
     /** @param local looks up this broker's replicas */
     public ScrubVerifier(
             int brokerId,
-            PeerClient peers,
+            GrpcPeerClient peers,
             Supplier<MetadataImage> image,
             Function<PartitionId, Optional<Partition>> local) {
         this.brokerId = brokerId;
-        this.digests = new DigestCollector(peers, image);
+        this.digests = new DigestCollector(peers);
         this.image = image;
         this.local = local;
     }
@@ -77,7 +78,6 @@ public final class ScrubVerifier implements ReplicaComparator {
             return CompletableFuture.completedFuture(Comparison.NOTHING);
         }
         DigestReplicaRequest params = DigestReplicaRequest.newBuilder()
-                .setClusterId(image.get().clusterId())
                 .setTopicId(Ids.bytes(piece.partition().topic()))
                 .setPartition(piece.partition().partition())
                 .setStartOffset(piece.startOffset())
@@ -157,16 +157,15 @@ public final class ScrubVerifier implements ReplicaComparator {
 
     /** Best effort: if the request is lost, the next scrub finds the same difference. */
     private void requestComparison(int broker, OffsetRange piece) {
-        MetadataImage now = image.get();
         CompareReplicaRequest request = CompareReplicaRequest.newBuilder()
-                .setClusterId(now.clusterId())
                 .setTopicId(Ids.bytes(piece.partition().topic()))
                 .setPartition(piece.partition().partition())
                 .setStartOffset(piece.startOffset())
                 .setEndOffset(piece.endOffset())
                 .build();
         digests.peers()
-                .compareReplica(new PeerClient.Target(broker, now, TIMEOUT_MS), request)
+                .method(ReplicationServiceGrpc.getCompareReplicaMethod())
+                .call(broker, request, TIMEOUT_MS)
                 .whenComplete((heard, failure) -> {
                     if (failure != null) {
                         LOG.warn("Failed to ask broker {} to verify partition {}", broker, piece.partition(), failure);

@@ -2,48 +2,98 @@ package io.flotilla.broker.coordinator.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.Transaction;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.peer.GrpcChannels;
-import io.flotilla.broker.peer.GrpcTransactionPeers;
+import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionPlan;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.WriteMarkersRequest;
+import io.flotilla.proto.internal.v1.WriteMarkersResponse;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class MarkerSenderTest implements ControlLoop {
+    private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(1, 1)), 0);
+
     private final Queue<Runnable> timers = new ArrayDeque<>();
     private MetadataImage image = MetadataImage.EMPTY.withRevision(9);
     private boolean committed;
 
+    private final InFlightCalls calls = new InFlightCalls(() -> image);
+    private final Map<Integer, CompletableFuture<WriteMarkersResponse>> sent = new TreeMap<>();
+
+    @Test
+    void markerForASilentLeaderIsResentAsSoonAsItIsReplaced() {
+        elect(1);
+        commit();
+
+        elect(2);
+        sent.get(2).complete(WriteMarkersResponse.getDefaultInstance());
+
+        assertThat(committed).isTrue();
+    }
+
+    @Test
+    void electionEndsTheBackoff() {
+        elect(PartitionState.NO_LEADER);
+        commit();
+
+        elect(2);
+        assertThat(sent).containsOnlyKeys(2);
+
+        sent.clear();
+        timers.remove().run();
+        assertThat(sent).isEmpty();
+    }
+
     @Test
     void missingTopicCountsAsDeletedOnlyOnceTheMetadataIsAsNewAsTheTransaction() {
-        var partition = new PartitionId(new TopicId(new UUID(1, 1)), 0);
-        var transaction =
-                new Transaction(1, new ProducerIdAndEpoch(1, 0), 0, Participants.ofPartitions(List.of(partition)), 10);
-        var groups = new CoordinatorLocator(InternalTopic.OFFSETS, () -> image, (broker, listener) -> "");
-        var peers = new GrpcTransactionPeers(
-                new GrpcChannels(endpoint -> {
-                    throw new AssertionError("no broker leads the partition");
-                }),
-                () -> image);
-
-        new MarkerSender(peers, () -> image, groups, this)
-                .send(new EndedTransaction(transaction, true, 1), 0, () -> true, () -> committed = true);
+        commit();
         assertThat(committed).isFalse();
 
         image = image.withRevision(10);
         timers.remove().run();
+
         assertThat(committed).isTrue();
+        assertThat(sent).isEmpty();
+    }
+
+    private void elect(int leader) {
+        MetadataImage before = image;
+        var state = new PartitionState(List.of(), List.of(), List.of(), leader, 0, 0, -1, PartitionPlan.NONE);
+        image = before.withTopics(before.topics()
+                .with(TopicImage.empty("orders", PARTITION.topic()).withPartition(0, state)));
+        calls.onChange(new MetadataChange(before, image, Optional.empty()));
+    }
+
+    private void commit() {
+        var transaction =
+                new Transaction(1, new ProducerIdAndEpoch(1, 0), 0, Participants.ofPartitions(List.of(PARTITION)), 10);
+        var router = new Router<WriteMarkersRequest, WriteMarkersResponse>(
+                new CoordinatorLocator(InternalTopic.OFFSETS, () -> image, (broker, listener) -> ""),
+                CompletableFuture::new,
+                calls,
+                (broker, request, timeoutMs) -> sent.computeIfAbsent(broker, absent -> new CompletableFuture<>()));
+        new MarkerSender(router, this)
+                .send(new EndedTransaction(transaction, true, 1), 0, () -> true, () -> committed = true);
     }
 
     @Override

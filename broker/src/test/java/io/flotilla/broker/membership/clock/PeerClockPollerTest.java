@@ -2,13 +2,13 @@ package io.flotilla.broker.membership.clock;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.reflect.Reflection;
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.metadata.Cluster;
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.PeerMethod;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.internal.v1.WhoAreYouRequest;
 import io.flotilla.proto.internal.v1.WhoAreYouResponse;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,11 +23,11 @@ class PeerClockPollerTest {
     private final SimulatedLoop loop = new SimulatedLoop();
     private final BrokerClock clock = new BrokerClock(loop, new BrokerClock.Settings(60_000, HOUR_MS));
     private final Map<Integer, CompletableFuture<WhoAreYouResponse>> requests = new TreeMap<>();
-    private final PeerClient peers = Reflection.newProxy(PeerClient.class, (proxy, method, arguments) -> {
+    private final PeerMethod<WhoAreYouRequest, WhoAreYouResponse> peers = (broker, request, timeoutMs) -> {
         var response = new CompletableFuture<WhoAreYouResponse>();
-        requests.put(((PeerClient.Target) arguments[0]).brokerId(), response);
+        requests.put(broker, response);
         return response;
-    });
+    };
     private final PeerClockPoller poller = new PeerClockPoller(SELF, Cluster.run(SELF), clock, peers, loop);
 
     @Test

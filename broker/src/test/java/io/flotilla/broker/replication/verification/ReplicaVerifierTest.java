@@ -72,7 +72,7 @@ class ReplicaVerifierTest {
                             loop,
                             new GrpcControllerClient(channels, new ActiveController(List.of(node(1))), 1, 1_000)),
                     new RevisionWaiter(new MetadataStage(loop).applied(), loop, loop),
-                    new GrpcPeerClient(channels, loop),
+                    new GrpcPeerClient(channels, () -> image, loop),
                     () -> image,
                     new StaticBrokerConfig(1, List.of(), List.of()),
                     loop,

@@ -53,10 +53,11 @@ class ScrubVerifierTest {
     private final ScrubVerifier comparison = comparisonOf(1);
 
     private ScrubVerifier comparisonOf(int broker) {
-        return new ScrubVerifier(broker, new GrpcPeerClient(channels, new SimulatedLoop()), () -> image, partition -> {
-            markedCorrupt.add(partition);
-            return Optional.empty();
-        });
+        return new ScrubVerifier(
+                broker, new GrpcPeerClient(channels, () -> image, new SimulatedLoop()), () -> image, partition -> {
+                    markedCorrupt.add(partition);
+                    return Optional.empty();
+                });
     }
 
     private static MetadataImage ledIn(int epoch, int leader) {

@@ -143,7 +143,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                         ports,
                         partitionSettings()),
                 new PartitionTopicConfig(durability, MESSAGE_BYTES_MAX));
-        this.copies = new ScrubVerifier(id, new GrpcPeerClient(channels, clock), cluster::image, this::local);
+        this.copies = scrubVerifier(id, cluster);
         ReplicaAdmission admission = new ReplicaAdmission(cluster::image, () -> epoch);
         this.deathProbe = new GrpcFailureProbe(BrokerNode::channel, cluster::image, controlLoop, PROBE_MS);
         this.streams = new ReplicaStreams(admission, this::probe, controlLoop, clock, StreamLimits.defaults());
@@ -163,6 +163,10 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 .build()
                 .start();
         loop.start(workers, timer);
+    }
+
+    private ScrubVerifier scrubVerifier(int id, TwoBrokers cluster) {
+        return new ScrubVerifier(id, new GrpcPeerClient(channels, cluster::image, clock), cluster::image, this::local);
     }
 
     private ReplicationService replication(DataPath path, ReplicaAdmission admission, TwoBrokers cluster) {

@@ -10,7 +10,7 @@ import static io.flotilla.model.security.AclOperation.READ;
 
 import com.google.protobuf.Message;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
 import io.flotilla.broker.request.api.AuthorizedItems;
 import io.flotilla.broker.request.api.RevisionWaiter;
@@ -98,7 +98,7 @@ public final class AdminApi {
     public AdminApi(
             ControllerForwarder controller,
             RevisionWaiter revisions,
-            PeerClient peers,
+            GrpcPeerClient peers,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
             Clock clock,

@@ -1,7 +1,7 @@
 package io.flotilla.broker.request.api.admin;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
 import io.flotilla.broker.replication.verification.ReplicaVerifier;
 import io.flotilla.broker.request.api.RevisionWaiter;
@@ -91,7 +91,7 @@ final class AdminOperations {
     AdminOperations(
             ControllerForwarder controller,
             RevisionWaiter revisions,
-            PeerClient peers,
+            GrpcPeerClient peers,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
             Clock clock,

@@ -1,6 +1,6 @@
 package io.flotilla.broker.request.api.admin;
 
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -13,6 +13,7 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.LogDestination;
 import io.flotilla.proto.internal.v1.MoveLogsRequest;
 import io.flotilla.proto.internal.v1.MoveLogsResponse;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
 import io.flotilla.proto.v1.AlterReplicaLogDirsResponse;
 import io.flotilla.proto.v1.ReplicaLogDir;
@@ -31,10 +32,10 @@ import org.jspecify.annotations.Nullable;
 final class AlterReplicaLogDirsHandler {
     private static final int REPLICAS_MAX = 10_000;
 
-    private final PeerClient peers;
+    private final GrpcPeerClient peers;
     private final Supplier<MetadataImage> image;
 
-    AlterReplicaLogDirsHandler(PeerClient peers, Supplier<MetadataImage> image) {
+    AlterReplicaLogDirsHandler(GrpcPeerClient peers, Supplier<MetadataImage> image) {
         this.peers = peers;
         this.image = image;
     }
@@ -56,15 +57,15 @@ final class AlterReplicaLogDirsHandler {
             if (partition == null) {
                 errors.set(i, unknown(entry));
             } else {
-                shares.computeIfAbsent(entry.getBrokerId(), broker -> new BrokerRequest(now))
+                shares.computeIfAbsent(entry.getBrokerId(), broker -> new BrokerRequest())
                         .add(i, partition, entry.getPath());
             }
         }
         long timeoutMs = peers.remainingMs(caller);
         List<CompletableFuture<Void>> responses = new ArrayList<>();
-        shares.forEach((broker, share) ->
-                responses.add(peers.moveLogs(new PeerClient.Target(broker, now, timeoutMs), share.params.build())
-                        .handle((response, failure) -> share.take(response, failure, errors))));
+        shares.forEach((broker, share) -> responses.add(peers.method(ReplicationServiceGrpc.getMoveLogsMethod())
+                .call(broker, share.params.build(), timeoutMs)
+                .handle((response, failure) -> share.take(response, failure, errors))));
         return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
                 .thenApply(done -> response(request, errors));
     }
@@ -72,11 +73,7 @@ final class AlterReplicaLogDirsHandler {
     /** The request to one broker, and the indexes of its entries in the client's request. */
     private static final class BrokerRequest {
         private final List<Integer> places = new ArrayList<>();
-        private final MoveLogsRequest.Builder params;
-
-        BrokerRequest(MetadataImage image) {
-            params = MoveLogsRequest.newBuilder().setClusterId(image.clusterId());
-        }
+        private final MoveLogsRequest.Builder params = MoveLogsRequest.newBuilder();
 
         void add(int place, PartitionId partition, String path) {
             places.add(place);

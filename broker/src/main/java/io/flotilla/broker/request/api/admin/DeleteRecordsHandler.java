@@ -1,7 +1,7 @@
 package io.flotilla.broker.request.api.admin;
 
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -13,6 +13,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.proto.internal.v1.TrimReplicaRequest;
 import io.flotilla.proto.v1.DeleteRecordsRequest;
 import io.flotilla.proto.v1.DeleteRecordsResponse;
@@ -32,11 +33,11 @@ final class DeleteRecordsHandler {
 
     private static final long MS = 1_000_000L;
 
-    private final PeerClient peers;
+    private final GrpcPeerClient peers;
     private final Supplier<MetadataImage> image;
     private final Clock clock;
 
-    DeleteRecordsHandler(PeerClient peers, Supplier<MetadataImage> image, Clock clock) {
+    DeleteRecordsHandler(GrpcPeerClient peers, Supplier<MetadataImage> image, Clock clock) {
         this.peers = peers;
         this.image = image;
         this.clock = clock;
@@ -96,8 +97,9 @@ final class DeleteRecordsHandler {
                                     + " has no leader at the moment"));
         }
         PartitionId id = new PartitionId(topic.id(), entry.getPartition());
-        TrimReplicaRequest trim = trim(entry, id, now, timeoutMs);
-        return peers.trimReplica(new PeerClient.Target(state.leader(), now, timeoutMs + ROUND_TRIP_MS), trim)
+        TrimReplicaRequest trim = trim(entry, id, timeoutMs);
+        return peers.method(ReplicationServiceGrpc.getTrimReplicaMethod())
+                .call(state.leader(), trim, timeoutMs + ROUND_TRIP_MS)
                 .handle((response, failure) -> failure == null
                         ? result(entry)
                                 .setLowWatermark(response.getLowWatermark())
@@ -105,9 +107,8 @@ final class DeleteRecordsHandler {
                         : failed(entry, StatusErrors.ofFailure(failure)));
     }
 
-    private static TrimReplicaRequest trim(RecordsToDelete entry, PartitionId id, MetadataImage now, long timeoutMs) {
+    private static TrimReplicaRequest trim(RecordsToDelete entry, PartitionId id, long timeoutMs) {
         return TrimReplicaRequest.newBuilder()
-                .setClusterId(now.clusterId())
                 .setTopicId(Ids.bytes(id.topic()))
                 .setPartition(id.partition())
                 .setOffset(entry.getOffset())

@@ -1,13 +1,14 @@
 package io.flotilla.broker.request.api.admin;
 
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ListLogDirsRequest;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.proto.v1.BrokerLogDirs;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
 import io.flotilla.proto.v1.DescribeLogDirsResponse;
@@ -18,10 +19,10 @@ import java.util.function.Supplier;
 
 /** Handles DescribeLogDirs by querying each broker. Thread-safe. */
 final class DescribeLogDirsHandler {
-    private final PeerClient peers;
+    private final GrpcPeerClient peers;
     private final Supplier<MetadataImage> image;
 
-    DescribeLogDirsHandler(PeerClient peers, Supplier<MetadataImage> image) {
+    DescribeLogDirsHandler(GrpcPeerClient peers, Supplier<MetadataImage> image) {
         this.peers = peers;
         this.image = image;
     }
@@ -33,11 +34,11 @@ final class DescribeLogDirsHandler {
                 ? request.getBrokerIdsList().stream().distinct().sorted().toList()
                 : now.brokers().all().stream().map(BrokerRegistration::brokerId).toList();
         ListLogDirsRequest params = ListLogDirsRequest.newBuilder()
-                .setClusterId(now.clusterId())
                 .addAllTopics(request.getTopicsList())
                 .build();
         List<CompletableFuture<BrokerLogDirs>> responses = brokers.stream()
-                .map(broker -> peers.listLogDirs(new PeerClient.Target(broker, now, peers.remainingMs(caller)), params)
+                .map(broker -> peers.method(ReplicationServiceGrpc.getListLogDirsMethod())
+                        .call(broker, params, peers.remainingMs(caller))
                         .handle((found, failure) -> failure == null
                                 ? BrokerLogDirs.newBuilder()
                                         .setBrokerId(broker)

@@ -366,7 +366,7 @@ public final class GroupApi {
                         .findFirst());
         return denied.isPresent()
                 ? CompletableFuture.failedFuture(denied.get().exception())
-                : audited(caller, request, topic.ensureExists().thenCompose(image -> router.reset(request, caller)));
+                : audited(caller, request, router.reset(request, caller));
     }
 
     private AuthorizedItems<String> authorize(List<String> groups, AclOperation operation, CallContext caller) {

@@ -1,16 +1,12 @@
 package io.flotilla.broker.request.api.group;
 
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
-import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.peer.PeerClient;
-import io.flotilla.broker.replication.partition.context.BrokerEndpoints;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StatusErrors;
@@ -28,65 +24,43 @@ import io.flotilla.proto.v1.ListGroupsResponse;
 import io.flotilla.proto.v1.PartitionLag;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.ResetOffsetsResponse;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
-/** Routes group admin requests to their coordinators and merges the responses. Thread-safe. */
+/** Sends group admin requests to their coordinators and merges the responses. Thread-safe. */
 public final class GroupRequestRouter {
     private static final int GROUPS_MAX = 1_000;
     private static final long TIMEOUT_MS_MAX = 30_000;
-    private static final long RETRY_AFTER_MS = 100;
 
-    private final PeerClient peers;
+    private final GrpcPeerClient peers;
     private final PartitionLagClient lags;
-    private final Supplier<MetadataImage> image;
-    private final CoordinatorLocator places;
-    private final BrokerEndpoints endpoints;
+    private final Router<CoordinateRequest, CoordinateResponse> router;
 
-    /** @param image the applied metadata */
-    public GroupRequestRouter(
-            PeerClient peers, Supplier<MetadataImage> image, CoordinatorLocator places, BrokerEndpoints endpoints) {
+    public GroupRequestRouter(Router<CoordinateRequest, CoordinateResponse> router, GrpcPeerClient peers) {
+        this.router = router;
         this.peers = peers;
-        this.lags = new PartitionLagClient(peers, image);
-        this.image = image;
-        this.places = places;
-        this.endpoints = endpoints;
+        this.lags = new PartitionLagClient(peers, router::image);
     }
 
     CompletableFuture<ListGroupsResponse> list(ListGroupsRequest request, CallContext caller) {
-        ListGroupsResponse.Builder all = ListGroupsResponse.newBuilder();
-        TreeSet<Integer> leaders = new TreeSet<>();
-        places.topic().ifPresent(topic -> {
-            for (int number = 0; number < topic.partitions().size(); number++) {
-                PartitionState state = topic.partitions().get(number);
-                if (state.hasLeader()) {
-                    leaders.add(state.leader());
-                } else {
-                    all.addErrors(Errors.toMessage(noLeader(number)));
-                }
-            }
-        });
-        CoordinateRequest.Builder params = CoordinateRequest.newBuilder().setList(request);
-        List<CompletableFuture<ListGroupsResponse>> parts = leaders.stream()
-                .map(broker -> send(broker, params, caller)
-                        .thenApply(CoordinateResponse::getList)
-                        .exceptionally(failure -> ListGroupsResponse.newBuilder()
-                                .addErrors(Errors.toMessage(StatusErrors.ofFailure(failure)))
-                                .build()))
-                .toList();
-        return CompletableFutures.allAsList(parts).thenApply(responses -> {
-            responses.forEach(
-                    response -> all.addAllGroups(response.getGroupsList()).addAllErrors(response.getErrorsList()));
-            return all.build();
-        });
+        return router.toAllCoordinators(
+                        CoordinateRequest.newBuilder().setList(request).build(),
+                        timeoutMs(caller),
+                        (broker, response) -> response.getList(),
+                        error -> ListGroupsResponse.newBuilder()
+                                .addErrors(Errors.toMessage(error))
+                                .build())
+                .thenApply(parts -> {
+                    ListGroupsResponse.Builder all = ListGroupsResponse.newBuilder();
+                    parts.forEach(all::mergeFrom);
+                    return all.build();
+                });
     }
 
     CompletableFuture<DescribeGroupsResponse> describe(DescribeGroupsRequest request, CallContext caller) {
@@ -98,8 +72,7 @@ public final class GroupRequestRouter {
                         (broker, response) -> response.getDescribe().getGroupsList().stream()
                                 .map(found -> found.toBuilder()
                                         .setCoordinatorId(broker)
-                                        .setCoordinatorEndpoint(
-                                                endpoints.clientEndpoint(broker, caller.clientListener()))
+                                        .setCoordinatorEndpoint(router.locator().clientEndpoint(broker, caller))
                                         .build())
                                 .toList(),
                         LocalGroupHandler::failed,
@@ -148,12 +121,10 @@ public final class GroupRequestRouter {
     }
 
     CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, CallContext caller) {
-        CoordinatorLocator.Location place = places.locate(request.getGroup()).orElse(null);
-        if (place == null || !place.state().hasLeader()) {
-            return CompletableFuture.failedFuture(
-                    places.notCoordinator(request.getGroup()).exception());
-        }
-        return send(place.state().leader(), CoordinateRequest.newBuilder().setReset(request), caller)
+        CoordinateRequest reset =
+                CoordinateRequest.newBuilder().setReset(request).build();
+        return router.ensureTopicExists()
+                .thenCompose(created -> router.toExisting(request.getGroup(), reset, timeoutMs(caller)))
                 .thenApply(CoordinateResponse::getReset);
     }
 
@@ -161,35 +132,24 @@ public final class GroupRequestRouter {
     private <R> CompletableFuture<List<R>> byCoordinator(
             List<String> groups,
             CallContext caller,
-            Function<List<String>, CoordinateRequest.Builder> request,
+            Function<Set<String>, CoordinateRequest.Builder> request,
             BiFunction<Integer, CoordinateResponse, List<R>> parse,
             BiFunction<String, FlotillaError, R> failed,
             Function<R, String> name) {
         checkCount(groups.size());
-        Map<Integer, List<String>> requested = new TreeMap<>();
-        Map<String, R> results = new LinkedHashMap<>();
-        for (String group : new TreeSet<>(groups)) {
-            CoordinatorLocator.Location place = places.locate(group).orElse(null);
-            if (place == null) {
-                results.put(group, failed.apply(group, notFound(group)));
-            } else if (!place.state().hasLeader()) {
-                results.put(group, failed.apply(group, places.notCoordinator(group)));
-            } else {
-                requested
-                        .computeIfAbsent(place.state().leader(), any -> new ArrayList<>())
-                        .add(group);
-            }
-        }
-        List<CompletableFuture<List<R>>> parts = new ArrayList<>();
-        requested.forEach((broker, names) -> parts.add(send(broker, request.apply(names), caller)
-                .thenApply(response -> parse.apply(broker, response))
-                .exceptionally(failure -> {
-                    FlotillaError error = StatusErrors.ofFailure(failure);
-                    return names.stream()
-                            .map(group -> failed.apply(group, error))
-                            .toList();
-                })));
-        return CompletableFutures.allAsList(parts).thenApply(responses -> {
+        CoordinatorLocator locator = router.locator();
+        CompletableFuture<List<List<R>>> parts = router.fanOut(
+                new TreeSet<>(groups),
+                locator::locate,
+                group -> List.of(failed.apply(
+                        group, locator.topic().isEmpty() ? notFound(group) : locator.notCoordinator(group))),
+                (target, names) -> router.send(target, request.apply(names).build(), timeoutMs(caller))
+                        .thenApply(response -> parse.apply(target.broker(), response))
+                        .exceptionally(failure -> names.stream()
+                                .map(group -> failed.apply(group, StatusErrors.ofFailure(failure)))
+                                .toList()));
+        return parts.thenApply(responses -> {
+            Map<String, R> results = new LinkedHashMap<>();
             responses.forEach(response -> response.forEach(result -> results.put(name.apply(result), result)));
             return groups.stream()
                     .map(group -> results.computeIfAbsent(group, missing -> failed.apply(missing, missingResult())))
@@ -197,26 +157,14 @@ public final class GroupRequestRouter {
         });
     }
 
-    private CompletableFuture<CoordinateResponse> send(
-            int broker, CoordinateRequest.Builder params, CallContext caller) {
-        MetadataImage now = image.get();
-        CoordinateRequest request = params.setClusterId(now.clusterId()).build();
-        long timeoutMs = Math.min(TIMEOUT_MS_MAX, peers.remainingMs(caller));
-        return peers.coordinate(new PeerClient.Target(broker, now, timeoutMs), request);
+    private long timeoutMs(CallContext caller) {
+        return Math.min(TIMEOUT_MS_MAX, peers.remainingMs(caller));
     }
 
     static void checkCount(int groups) {
         if (groups < 1 || groups > GROUPS_MAX) {
             throw GroupMessages.invalid(groups + " groups in one call; send 1 to " + GROUPS_MAX);
         }
-    }
-
-    private static FlotillaError noLeader(int partition) {
-        return FlotillaError.notApplied(
-                        ErrorCode.COORDINATOR_NOT_AVAILABLE,
-                        "partition " + partition + " of topic " + InternalTopics.CONSUMER_OFFSETS
-                                + " has no leader at the moment; its groups are missing")
-                .withRetryAfterMs(RETRY_AFTER_MS);
     }
 
     private static FlotillaError notFound(String group) {

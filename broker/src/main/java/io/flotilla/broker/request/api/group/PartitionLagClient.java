@@ -1,6 +1,6 @@
 package io.flotilla.broker.request.api.group;
 
-import io.flotilla.broker.peer.PeerClient;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.request.api.data.OffsetsApi;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
@@ -10,6 +10,7 @@ import io.flotilla.proto.internal.v1.LagQuery;
 import io.flotilla.proto.internal.v1.LagResult;
 import io.flotilla.proto.internal.v1.MeasureLagRequest;
 import io.flotilla.proto.internal.v1.MeasureLagResponse;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.proto.v1.PartitionLag;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,11 +25,11 @@ import java.util.function.Supplier;
 public final class PartitionLagClient {
     private static final long TIMEOUT_MS = 3_000;
 
-    private final PeerClient peers;
+    private final GrpcPeerClient peers;
     private final Supplier<MetadataImage> image;
 
     /** @param image the applied metadata */
-    public PartitionLagClient(PeerClient peers, Supplier<MetadataImage> image) {
+    public PartitionLagClient(GrpcPeerClient peers, Supplier<MetadataImage> image) {
         this.peers = peers;
         this.image = image;
     }
@@ -77,7 +78,7 @@ public final class PartitionLagClient {
         byLeader.forEach((leader, all) -> {
             for (int from = 0; from < all.size(); from += OffsetsApi.QUERIES_MAX) {
                 List<PartitionOffset> some = all.subList(from, Math.min(all.size(), from + OffsetsApi.QUERIES_MAX));
-                calls.add(send(leader, some, now)
+                calls.add(send(leader, some)
                         .thenApply(response -> lags(some, response.getResultsList()))
                         .exceptionally(failure -> Map.of()));
             }
@@ -89,13 +90,13 @@ public final class PartitionLagClient {
         });
     }
 
-    private CompletableFuture<MeasureLagResponse> send(int leader, List<PartitionOffset> offsets, MetadataImage now) {
-        MeasureLagRequest.Builder request = MeasureLagRequest.newBuilder().setClusterId(now.clusterId());
+    private CompletableFuture<MeasureLagResponse> send(int leader, List<PartitionOffset> offsets) {
+        MeasureLagRequest.Builder request = MeasureLagRequest.newBuilder();
         offsets.forEach(offset -> request.addQueries(LagQuery.newBuilder()
                 .setTopicId(Ids.bytes(offset.partition().topic()))
                 .setPartition(offset.partition().partition())
                 .setOffset(offset.offset())));
-        return peers.measureLag(new PeerClient.Target(leader, now, TIMEOUT_MS), request.build());
+        return peers.method(ReplicationServiceGrpc.getMeasureLagMethod()).call(leader, request.build(), TIMEOUT_MS);
     }
 
     private static Map<PartitionOffset, LagResult> lags(List<PartitionOffset> offsets, List<LagResult> results) {

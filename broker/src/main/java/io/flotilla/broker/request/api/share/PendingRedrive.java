@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.share;
 
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.broker.peer.CompletableFutures;
@@ -39,7 +40,7 @@ import java.util.concurrent.CompletableFuture;
  * @param stored the group as of the start of the call
  */
 record PendingRedrive(
-        ShareRouter router,
+        Router<ShareRequest, ShareResponse> router,
         Authorizer authorizer,
         CallContext caller,
         RedriveRequest request,
@@ -48,7 +49,6 @@ record PendingRedrive(
 
     CompletableFuture<RedriveResponse> start(PartitionId letters) {
         if (router.image()
-                        .get()
                         .topics()
                         .named(request.getGroup())
                         .filter(Queues::isQueue)
@@ -67,12 +67,15 @@ record PendingRedrive(
         var read = ReadDeadLetters.newBuilder()
                 .setFrom(ShareGroups.position(letters, request.hasOffset() ? request.getOffset() : remembered))
                 .setMaxOffsets(request.getMaxRecords() == 0 ? RECORDS_MAX : request.getMaxRecords());
-        return router.toLeader(letters, message().setReadDeadLetters(read))
+        return router.toLeader(letters, message().setReadDeadLetters(read).build())
                 .thenCompose(response -> reopen(response.getDeadLetters()))
                 .thenCompose(result -> request.getDryRun() || result.getNextOffset() == result.getFirstOffset()
                         ? CompletableFuture.completedFuture(result)
                         : router.toCoordinator(
-                                        message().setRedriven(ShareGroups.position(letters, result.getNextOffset())))
+                                        request.getGroup(),
+                                        message()
+                                                .setRedriven(ShareGroups.position(letters, result.getNextOffset()))
+                                                .build())
                                 .thenApply(done -> result));
     }
 
@@ -99,7 +102,8 @@ record PendingRedrive(
                                                 .map(DeadLetterSource::getOffset)
                                                 .toList())
                                         .addAllSources(some)
-                                        .setDryRun(request.getDryRun())))));
+                                        .setDryRun(request.getDryRun()))
+                                .build())));
         return CompletableFutures.allAsList(List.copyOf(calls.values())).thenApply(all -> {
             int reopened = 0;
             Set<Long> present = new TreeSet<>();
@@ -143,7 +147,6 @@ record PendingRedrive(
         Map<PartitionId, List<DeadLetterSource>> sources = new TreeMap<>();
         for (DeadLetterSource source : letters.getSourcesList()) {
             PartitionId id = router.image()
-                    .get()
                     .topics()
                     .named(source.getTopic())
                     .filter(topic -> topic.partition(source.getPartition()).isPresent())

@@ -7,6 +7,7 @@ import static io.flotilla.model.security.AclOperation.READ;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.peer.CompletableFutures;
@@ -64,45 +65,44 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param self this broker's id
  */
-public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lags, Authorizer authorizer) {
+public record ShareAdminApi(
+        int self, Router<ShareRequest, ShareResponse> router, PartitionLagClient lags, Authorizer authorizer) {
     private static final int ENTRIES_MAX = 10_000;
+    private static final ShareRequest LIST = ShareRequest.newBuilder()
+            .setList(ListShareGroupsRequest.getDefaultInstance())
+            .build();
 
     public CompletableFuture<ListShareGroupsResponse> list(CallContext caller) {
         reject(ShareErrors.checkFeatureLevel(image().featureLevel()));
-        return list(
-                router.coordinators().topic().stream()
-                        .flatMap(topic -> topic.partitions().stream())
-                        .map(PartitionState::leader)
-                        .distinct()
-                        .toList(),
-                caller);
+        return router.toAllCoordinators(
+                        LIST, Router.TIMEOUT_MS, (broker, response) -> response.getListed(), ShareAdminApi::notListed)
+                .thenApply(parts -> merge(parts, caller));
     }
 
     /** Kafka's ListGroups: only the groups that this broker coordinates. */
     public CompletableFuture<ListShareGroupsResponse> listLocal(CallContext caller) {
-        return list(List.of(self), caller);
+        return send(self, LIST.toBuilder())
+                .handle((response, failure) ->
+                        failure == null ? response.getListed() : notListed(StatusErrors.ofFailure(failure)))
+                .thenApply(own -> merge(List.of(own), caller));
     }
 
-    private CompletableFuture<ListShareGroupsResponse> list(List<Integer> brokers, CallContext caller) {
-        List<CompletableFuture<ListShareGroupsResponse>> parts = brokers.stream()
-                .map(broker -> send(
-                                broker, ShareRequest.newBuilder().setList(ListShareGroupsRequest.getDefaultInstance()))
-                        .thenApply(ShareResponse::getListed)
-                        .exceptionally(failure -> ListShareGroupsResponse.newBuilder()
-                                .addErrors(Errors.toMessage(error(failure)))
-                                .build()))
-                .toList();
+    private static ListShareGroupsResponse notListed(FlotillaError error) {
+        return ListShareGroupsResponse.newBuilder()
+                .addErrors(Errors.toMessage(error))
+                .build();
+    }
+
+    private ListShareGroupsResponse merge(List<ListShareGroupsResponse> responses, CallContext caller) {
         boolean all = authorizer.allows(caller, DESCRIBE, Resource.CLUSTER);
-        return CompletableFutures.allAsList(parts).thenApply(responses -> {
-            Map<String, ListedShareGroup> groups = new TreeMap<>();
-            ListShareGroupsResponse.Builder merged = ListShareGroupsResponse.newBuilder();
-            for (ListShareGroupsResponse response : responses) {
-                merged.addAllErrors(response.getErrorsList());
-                response.getGroupsList().forEach(group -> groups.put(group.getGroup(), group));
-            }
-            groups.keySet().removeIf(group -> !all && !authorizer.allows(caller, DESCRIBE, Resource.group(group)));
-            return merged.addAllGroups(groups.values()).build();
-        });
+        Map<String, ListedShareGroup> groups = new TreeMap<>();
+        ListShareGroupsResponse.Builder merged = ListShareGroupsResponse.newBuilder();
+        for (ListShareGroupsResponse response : responses) {
+            merged.addAllErrors(response.getErrorsList());
+            response.getGroupsList().forEach(group -> groups.put(group.getGroup(), group));
+        }
+        groups.keySet().removeIf(group -> !all && !authorizer.allows(caller, DESCRIBE, Resource.group(group)));
+        return merged.addAllGroups(groups.values()).build();
     }
 
     public CompletableFuture<DescribeShareGroupResponse> describe(
@@ -120,13 +120,10 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
             String group, boolean withUnread, CallContext caller) {
         check(group, DESCRIBE, caller);
         return stored(group).thenCompose(stored -> {
-            int coordinator = router.coordinators()
-                    .locate(group)
-                    .map(location -> location.state().leader())
-                    .orElse(PartitionState.NO_LEADER);
+            int coordinator = router.coordinatorOf(group).orElse(PartitionState.NO_LEADER);
             var response = DescribeShareGroupResponse.newBuilder()
                     .setCoordinatorId(coordinator)
-                    .setCoordinatorEndpoint(router.coordinators().clientEndpoint(coordinator, caller));
+                    .setCoordinatorEndpoint(router.locator().clientEndpoint(coordinator, caller));
             for (ShareGroupMember member : stored.getMembersList()) {
                 response.addMembers(member.toBuilder()
                         .clearTopics()
@@ -231,7 +228,9 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
                 caller,
                 request,
                 request.getGroup(),
-                router.toCoordinator(message(request.getGroup()).setReset(reset))
+                router.toCoordinator(
+                                request.getGroup(),
+                                message(request.getGroup()).setReset(reset).build())
                         .thenApply(done -> response.build()));
     }
 
@@ -296,14 +295,14 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
 
     /** Does not create __consumer_offsets. */
     private CompletableFuture<ShareResponse> toExisting(ShareRequest.Builder request) {
-        return router.coordinators().topic().isEmpty() && image().revision() > 0
+        return router.locator().topic().isEmpty() && image().revision() > 0
                 ? CompletableFuture.failedFuture(
                         ShareErrors.notFound(request.getGroup()).exception())
-                : router.toCoordinator(request);
+                : router.toCoordinator(request.getGroup(), request.build());
     }
 
     private CompletableFuture<ShareResponse> send(int broker, ShareRequest.Builder request) {
-        return router.peers().call(broker, request, ShareRouter.TIMEOUT_MS);
+        return router.method().call(broker, request.build(), Router.TIMEOUT_MS);
     }
 
     private void check(String group, AclOperation operation, CallContext caller) {
@@ -374,6 +373,6 @@ public record ShareAdminApi(int self, ShareRouter router, PartitionLagClient lag
     }
 
     private MetadataImage image() {
-        return router.image().get();
+        return router.image();
     }
 }

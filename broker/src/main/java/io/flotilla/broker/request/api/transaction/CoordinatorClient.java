@@ -1,6 +1,6 @@
 package io.flotilla.broker.request.api.transaction;
 
-import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.transaction.core.Enlistment;
 import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
@@ -8,33 +8,31 @@ import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.broker.loop.Loop;
 import io.flotilla.broker.loop.LoopMember;
-import io.flotilla.broker.peer.TransactionPeers;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
-import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.EnlistRequest;
 import io.flotilla.proto.internal.v1.EnlistResponse;
 import io.flotilla.proto.internal.v1.ResolveRequest;
+import io.flotilla.proto.internal.v1.ResolveResponse;
+import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 
 /**
  * Sends a participant's requests to transaction coordinators. Enlistments of one producer that arrive in the same loop
  * iteration share a request, and so one record. Thread-safe.
  */
 public final class CoordinatorClient implements TransactionClient, LoopMember {
-    private final TransactionPeers peers;
-    private final CoordinatorLocator locator;
-    private final Supplier<MetadataImage> image;
+    private final Router<?, ?> router;
+    private final GrpcPeerClient peers;
     private final Loop loop;
     /** Loop thread only. */
     private final Map<Key, Batch> unsent = new LinkedHashMap<>();
@@ -48,12 +46,10 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
         Participants participants = Participants.NONE;
     }
 
-    /** @param image the applied metadata */
-    public CoordinatorClient(
-            TransactionPeers peers, CoordinatorLocator locator, Supplier<MetadataImage> image, Loop loop) {
+    /** @param router finds transaction coordinators */
+    public CoordinatorClient(Router<?, ?> router, GrpcPeerClient peers, Loop loop) {
+        this.router = router;
         this.peers = peers;
-        this.locator = locator;
-        this.image = image;
         this.loop = loop;
     }
 
@@ -86,59 +82,58 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
     }
 
     private void send(Enlistment request, List<Caller> callers) {
-        Consumer<FlotillaError> onFailure =
-                error -> callers.forEach(caller -> caller.callback().onFailure(error));
         String id = request.transactionalId();
-        Optional<Integer> coordinator = leader(locator.locate(id));
-        if (coordinator.isEmpty()) {
-            onFailure.accept(locator.notCoordinator(id));
-            return;
-        }
-        peers.enlist(
-                coordinator.get(),
-                EnlistRequest.newBuilder()
-                        .setProducer(TransactionSerde.message(id, request.producer()))
-                        .setParticipants(TransactionSerde.message(request.participants()))
-                        .setVerifyOnly(request.verifyOnly())
-                        .setRevision(image.get().revision()),
-                ResultCallback.of(response -> callers.forEach(caller -> onEnlisted(caller, response)), onFailure));
-    }
-
-    private static void onEnlisted(Caller caller, EnlistResponse response) {
-        if (response.getConfirmed()) {
-            caller.callback().onResult(response.getTransactionNumber());
-        } else {
-            caller.onPermitted().accept(response.getTransactionNumber());
-        }
+        EnlistRequest message = EnlistRequest.newBuilder()
+                .setProducer(TransactionSerde.message(id, request.producer()))
+                .setParticipants(TransactionSerde.message(request.participants()))
+                .setVerifyOnly(request.verifyOnly())
+                .setRevision(router.image().revision())
+                .build();
+        var permit = new CompletableFuture<EnlistResponse>();
+        var permitted = permit.thenAccept(response -> {
+            if (response != null) {
+                callers.forEach(caller -> caller.onPermitted().accept(response.getTransactionNumber()));
+            }
+        });
+        var method = peers.streaming(
+                TransactionCoordinationServiceGrpc.getEnlistMethod(), EnlistResponse::getConfirmed, permit::complete);
+        var number = router.with(method)
+                .toExisting(id, message, Router.TIMEOUT_MS)
+                .thenApply(EnlistResponse::getTransactionNumber);
+        // A move fails the call on another thread, and no caller may be permitted after it has heard of a failure.
+        var unusedEnd = number.whenComplete((confirmed, failure) -> permit.complete(null));
+        var unused = permitted.thenRun(() -> callers.forEach(caller -> forward(number, caller.callback())));
     }
 
     @Override
     public void resolve(OpenWrites writes, ResultCallback<Boolean> callback) {
         int partition = TransactionalProducerIds.partitionOf(writes.producer().id());
         // A metadata recovery can lose __transaction_state. No coordinator will then ever send a marker.
-        if (MetadataImage.recoveriesBefore(image.get().revision()) > 0
-                && locator.locatePartition(partition).isEmpty()) {
+        if (MetadataImage.recoveriesBefore(router.image().revision()) > 0
+                && router.locator().locatePartition(partition).isEmpty()) {
             callback.onResult(true);
             return;
         }
-        Optional<Integer> coordinator = leader(locator.locatePartition(partition));
-        if (coordinator.isEmpty()) {
-            callback.onFailure(locator.notCoordinatorOf(partition));
-            return;
-        }
-        peers.resolve(
-                coordinator.get(),
-                ResolveRequest.newBuilder()
-                        .setProducer(TransactionSerde.message(writes.producer()))
-                        .setTransactionNumber(writes.number())
-                        .setParticipants(TransactionSerde.message(writes.participant()))
-                        .setRevision(image.get().revision()),
-                ResultCallback.of(response -> callback.onResult(response.getAbort()), callback::onFailure));
+        ResolveRequest request = ResolveRequest.newBuilder()
+                .setProducer(TransactionSerde.message(writes.producer()))
+                .setTransactionNumber(writes.number())
+                .setParticipants(TransactionSerde.message(writes.participant()))
+                .setRevision(router.image().revision())
+                .build();
+        forward(
+                router.with(peers.method(TransactionCoordinationServiceGrpc.getResolveMethod()))
+                        .toShard(partition, request, Router.TIMEOUT_MS)
+                        .thenApply(ResolveResponse::getAbort),
+                callback);
     }
 
-    static Optional<Integer> leader(Optional<CoordinatorLocator.Location> location) {
-        return location.map(CoordinatorLocator.Location::state)
-                .filter(PartitionState::hasLeader)
-                .map(PartitionState::leader);
+    private static <T> void forward(CompletableFuture<T> result, ResultCallback<T> callback) {
+        var unused = result.whenComplete((value, failure) -> {
+            if (failure == null) {
+                callback.onResult(value);
+            } else {
+                callback.onFailure(StatusErrors.ofFailure(failure));
+            }
+        });
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.broker.request.api.transaction;
 
 import com.google.re2j.Pattern;
 import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
 import io.flotilla.broker.coordinator.transaction.core.Enlistment;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
@@ -31,13 +32,13 @@ import java.util.function.Predicate;
  */
 public final class KafkaTransactionApi {
     private final TransactionCoordinatorService coordinator;
-    private final TransactionRouter router;
+    private final Router<?, ?> router;
     private final InternalTopicCreator offsetsTopic;
     private final Authorizer authorizer;
 
     public KafkaTransactionApi(
             TransactionCoordinatorService coordinator,
-            TransactionRouter router,
+            Router<?, ?> router,
             InternalTopicCreator offsetsTopic,
             Authorizer authorizer) {
         this.coordinator = coordinator;
@@ -49,7 +50,13 @@ public final class KafkaTransactionApi {
     /** Returns the coordinator's broker id. Served by any broker; needs DESCRIBE on the id. */
     public CompletableFuture<Integer> findCoordinator(String id, CallContext caller) {
         return authorizer.ifAllowed(
-                caller, AclOperation.DESCRIBE, Resource.transactionalId(id), () -> router.findCoordinator(id));
+                caller,
+                AclOperation.DESCRIBE,
+                Resource.transactionalId(id),
+                () -> router.ensureTopicExists()
+                        .thenApply(created -> router.coordinatorOf(id)
+                                .orElseThrow(() ->
+                                        router.locator().notCoordinator(id).exception())));
     }
 
     /** @param expected see {@link TransactionCore#init} */

@@ -1,6 +1,8 @@
 package io.flotilla.broker.request.api.transaction;
 
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
+import io.flotilla.broker.coordinator.routing.Router;
+import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
 import io.flotilla.broker.request.api.kv.KvRouter;
 import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.broker.request.security.Authorizer;
@@ -25,13 +27,16 @@ import java.util.concurrent.CompletionStage;
  * transactional id. Futures fail with a FlotillaException. Thread-safe; never blocks.
  */
 public final class TransactionApi implements TransactAttempts {
-    private final TransactionRouter router;
+    private final Router<ForwardTransactionRequest, ForwardTransactionResponse> router;
     private final KvRouter locks;
     private final IsolationDetector isolation;
     private final Authorizer authorizer;
 
     public TransactionApi(
-            TransactionRouter router, KvRouter locks, IsolationDetector isolation, Authorizer authorizer) {
+            Router<ForwardTransactionRequest, ForwardTransactionResponse> router,
+            KvRouter locks,
+            IsolationDetector isolation,
+            Authorizer authorizer) {
         this.isolation = isolation;
         this.router = router;
         this.locks = locks;
@@ -78,9 +83,7 @@ public final class TransactionApi implements TransactAttempts {
     /** A broker that is cut off names the coordinator instead, so that the client does not wait for a timeout. */
     private CompletableFuture<ForwardTransactionResponse> forwardIfReachable(
             String id, ForwardTransactionRequest.Builder request, CallContext caller) {
-        if (CoordinatorClient.leader(router.locator().locate(id))
-                .filter(isolation::isCutOffFrom)
-                .isEmpty()) {
+        if (router.coordinatorOf(id).filter(isolation::isCutOffFrom).isEmpty()) {
             return forward(id, request, caller);
         }
         return authorizer.ifAllowed(
@@ -98,9 +101,14 @@ public final class TransactionApi implements TransactAttempts {
                 AclOperation.WRITE,
                 Resource.transactionalId(id),
                 () -> request.getInit().hasLock()
-                        ? requireHolder(request.getInit().getLock(), caller)
-                                .thenCompose(held -> router.forward(id, request))
-                        : router.forward(id, request));
+                        ? requireHolder(request.getInit().getLock(), caller).thenCompose(held -> send(id, request))
+                        : send(id, request));
+    }
+
+    private CompletableFuture<ForwardTransactionResponse> send(String id, ForwardTransactionRequest.Builder request) {
+        return TransactionErrors.checkId(id)
+                .map(error -> CompletableFuture.<ForwardTransactionResponse>failedFuture(error.exception()))
+                .orElseGet(() -> router.toCoordinator(id, request.build()));
     }
 
     private CompletableFuture<?> requireHolder(LockToken lock, CallContext caller) {

@@ -48,7 +48,7 @@ class LagMeterTest {
     @BeforeEach
     void fourBatches() throws Exception {
         cluster = new TwoBrokers(directory, Durability.REPLICATED);
-        lags = new PartitionLagClient(new GrpcPeerClient(channels, clock), cluster::image);
+        lags = new PartitionLagClient(new GrpcPeerClient(channels, cluster::image, clock), cluster::image);
         BrokerNode leader = cluster.node(1);
         CompletableFuture<Long> logEnd = new CompletableFuture<>();
         leader.loop.execute(() -> {

@@ -9,6 +9,8 @@ import io.flotilla.broker.coordinator.group.core.assignor.UniformAssignor;
 import io.flotilla.broker.coordinator.group.core.request.NamedTopic;
 import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
 import io.flotilla.broker.coordinator.group.core.request.OffsetResult;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.ScriptedLog;
@@ -29,6 +31,7 @@ import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
 import io.flotilla.proto.internal.v1.LagQuery;
 import io.flotilla.proto.internal.v1.LagResult;
 import io.flotilla.proto.internal.v1.MeasureLagRequest;
@@ -73,8 +76,8 @@ class GroupLagCollectorTest {
             new CoordinationService(shards, new ReplicaAdmission(this::image, () -> 1)).bindService());
     private final GrpcChannels channels = new GrpcChannels(endpoint ->
             InProcessChannelBuilder.forName(internal.name()).directExecutor().build());
-    private final GroupLagCollector lags =
-            new GroupLagCollector(shards, new PartitionLagClient(new GrpcPeerClient(channels, loop), this::image));
+    private final GroupLagCollector lags = new GroupLagCollector(
+            shards, new PartitionLagClient(new GrpcPeerClient(channels, this::image, loop), this::image));
 
     /**
      * All logs end at 10. The oldest unread record of partition n is n + 1 seconds old. Partition 2 returns an error.
@@ -184,11 +187,14 @@ class GroupLagCollectorTest {
 
     @Test
     void describeIncludesLagOnlyIfRequested() {
-        GroupRequestRouter router = new GroupRequestRouter(
-                new GrpcPeerClient(channels, loop),
-                this::image,
-                places,
-                (broker, listener) -> "client" + broker + ":9092");
+        var peers = new GrpcPeerClient(channels, this::image, loop);
+        var router = new GroupRequestRouter(
+                new Router<>(
+                        places,
+                        CompletableFuture::new,
+                        new InFlightCalls(this::image),
+                        peers.method(CoordinationServiceGrpc.getCoordinateMethod())),
+                peers);
         DescribeGroupsRequest request =
                 DescribeGroupsRequest.newBuilder().addGroups("billing").build();
         CallContext caller = CallContext.internal("test");

@@ -2,6 +2,8 @@ package io.flotilla.broker.request.api.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
@@ -9,13 +11,14 @@ import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.peer.GrpcChannels;
-import io.flotilla.broker.peer.GrpcTransactionPeers;
+import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -42,10 +45,14 @@ class LostStateTopicTest {
         var channels = new GrpcChannels(endpoint -> {
             throw new AssertionError("there is no coordinator to call");
         });
+        var peers = new GrpcPeerClient(channels, () -> image, new SystemClock());
         var client = new CoordinatorClient(
-                new GrpcTransactionPeers(channels, () -> image),
-                locator,
-                () -> image,
+                new Router<>(
+                        locator,
+                        CompletableFuture::new,
+                        new InFlightCalls(() -> image),
+                        peers.method(TransactionCoordinationServiceGrpc.getResolveMethod())),
+                peers,
                 new PartitionLoop(LoopSettings.defaults(), new SystemClock()));
         return CallbackFuture.of(reply -> client.resolve(writes, reply));
     }

@@ -91,7 +91,7 @@ public class AdminServiceTest {
             new AdminApi(
                     forwarded,
                     new RevisionWaiter(stage.applied(), loop, loop),
-                    new GrpcPeerClient(channels, loop),
+                    new GrpcPeerClient(channels, () -> threeBrokers(), loop),
                     () -> threeBrokers(),
                     new StaticBrokerConfig(
                             1,

@@ -7,6 +7,8 @@ import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.group.core.assignor.UniformAssignor;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.ScriptedLog;
@@ -42,6 +44,7 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ControllerServiceCreateTopicsRequest;
 import io.flotilla.proto.internal.v1.ControllerServiceCreateTopicsResponse;
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
+import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
 import io.flotilla.proto.v1.CreateTopicResult;
@@ -100,25 +103,28 @@ class GroupsServiceTest {
             new CoordinationService(shards, new ReplicaAdmission(this::image, () -> 1)).bindService());
     private final GrpcChannels toBrokers = new GrpcChannels(endpoint ->
             InProcessChannelBuilder.forName(internal.name()).directExecutor().build());
+    private final GrpcPeerClient peers = new GrpcPeerClient(toBrokers, this::image, loop);
+    private final InternalTopicCreator creator = new InternalTopicCreator(
+            InternalTopic.OFFSETS,
+            new GrpcControllerForwarder(
+                    loop,
+                    loop,
+                    new GrpcControllerClient(toController, new ActiveController(quorum.endpoints()), 1, 10_000)),
+            new RevisionWaiter(stage.applied(), loop, loop),
+            this::image,
+            new InternalTopicCreator.Environment(loop, () -> new UUID(8, 8)),
+            new InternalTopicCreator.Settings(1, 0));
     private final InProcessBroker broker = new InProcessBroker(GroupsService.definition(
             new GroupApi(
                     shards,
                     new GroupRequestRouter(
-                            new GrpcPeerClient(toBrokers, loop),
-                            this::image,
-                            places,
-                            (id, listener) -> "client" + id + ":9092"),
-                    new InternalTopicCreator(
-                            InternalTopic.OFFSETS,
-                            new GrpcControllerForwarder(
-                                    loop,
-                                    loop,
-                                    new GrpcControllerClient(
-                                            toController, new ActiveController(quorum.endpoints()), 1, 10_000)),
-                            new RevisionWaiter(stage.applied(), loop, loop),
-                            this::image,
-                            new InternalTopicCreator.Environment(loop, () -> new UUID(8, 8)),
-                            new InternalTopicCreator.Settings(1, 0)),
+                            new Router<>(
+                                    places,
+                                    creator::ensureExists,
+                                    new InFlightCalls(this::image),
+                                    peers.method(CoordinationServiceGrpc.getCoordinateMethod())),
+                            peers),
+                    creator,
                     places,
                     (id, listener) -> "client" + id + ":9092",
                     Authorizer.DISABLED),

@@ -1,0 +1,100 @@
+package io.flotilla.broker.coordinator.routing;
+
+import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Fails a call as soon as the metadata moves its target. A frozen or cut-off broker does not close its connections, and
+ * would hold the call until its deadline. Must be notified after the image is published. Thread-safe.
+ */
+public final class InFlightCalls implements MetadataListener {
+    private final Supplier<MetadataImage> image;
+    /** By target, so that a change costs one check per target and none per call. No set is empty. Guarded by itself. */
+    private final Map<Target, Set<CompletableFuture<?>>> calls = new LinkedHashMap<>();
+
+    /** A broker, or NO_LEADER, as the leader of the partitions. */
+    public record Target(int broker, List<PartitionId> partitions) {
+        /** Neither a new epoch nor a deleted topic is a move: the same broker responds, and knows the outcome. */
+        public boolean hasMoved(MetadataImage now) {
+            return partitions.stream()
+                    .anyMatch(id -> now.topics()
+                            .partition(id)
+                            .filter(state -> state.leader() != broker)
+                            .isPresent());
+        }
+    }
+
+    /** @param image the applied metadata */
+    public InFlightCalls(Supplier<MetadataImage> image) {
+        this.image = image;
+    }
+
+    MetadataImage image() {
+        return image.get();
+    }
+
+    /**
+     * Returns the call. Once the target has moved, it fails as after a timeout: REQUEST_TIMED_OUT with outcome UNKNOWN.
+     *
+     * @param call must have a timeout of its own, because it is held until it completes
+     */
+    public <R> CompletableFuture<R> failOnMove(Target target, CompletableFuture<R> call) {
+        boolean first;
+        synchronized (calls) {
+            Set<CompletableFuture<?>> same = calls.computeIfAbsent(target, absent -> new LinkedHashSet<>());
+            first = same.isEmpty();
+            same.add(call);
+        }
+        var unused = call.whenComplete((response, failure) -> remove(target, call));
+        if (first) { // onChange may have run since the caller located the target
+            failIfMoved(target);
+        }
+        return call;
+    }
+
+    private void remove(Target target, CompletableFuture<?> call) {
+        synchronized (calls) {
+            calls.computeIfPresent(target, (key, same) -> same.remove(call) && same.isEmpty() ? null : same);
+        }
+    }
+
+    @Override
+    public void onChange(MetadataChange change) {
+        targets().forEach(this::failIfMoved);
+    }
+
+    List<Target> targets() {
+        synchronized (calls) {
+            return List.copyOf(calls.keySet());
+        }
+    }
+
+    private void failIfMoved(Target target) {
+        if (!target.hasMoved(image.get())) {
+            return;
+        }
+        Set<CompletableFuture<?>> moved;
+        synchronized (calls) {
+            moved = calls.remove(target);
+        }
+        if (moved != null) {
+            FlotillaException failure = FlotillaError.unknown(
+                            ErrorCode.REQUEST_TIMED_OUT,
+                            "broker " + target.broker() + " lost its leadership before it responded")
+                    .exception();
+            moved.forEach(call -> call.completeExceptionally(failure));
+        }
+    }
+}
