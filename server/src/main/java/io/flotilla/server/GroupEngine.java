@@ -17,9 +17,9 @@ import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.InternalTopicGrower;
 import io.flotilla.broker.request.api.RevisionWaiter;
+import io.flotilla.broker.request.api.group.GroupAdminClient;
 import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.broker.request.api.group.GroupLagCollector;
-import io.flotilla.broker.request.api.group.GroupRequestRouter;
 import io.flotilla.broker.request.api.group.PartitionLagClient;
 import io.flotilla.broker.request.api.share.ShareLagCollector;
 import io.flotilla.broker.request.rpc.group.CoordinationService;
@@ -123,7 +123,7 @@ final class GroupEngine {
 
     GroupApi api(InternalTopicCreator topic) {
         var method = base.peers.method(CoordinationServiceGrpc.getCoordinateMethod());
-        var queries = new GroupRequestRouter(
+        var queries = new GroupAdminClient(
                 new Router<>(offsetsPartitions, topic::ensureExists, base.calls, method), base.peers);
         return new GroupApi(shards, queries, topic, offsetsPartitions, base.image, base.security.authorizer());
     }

@@ -14,7 +14,7 @@ import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.InternalTopicGrower;
 import io.flotilla.broker.request.api.RevisionWaiter;
-import io.flotilla.broker.request.api.kv.KvRouter;
+import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import java.util.function.Supplier;
@@ -25,7 +25,7 @@ final class KvEngine {
 
     final PartitionLoop loop;
     final KvCoordinatorService store;
-    final KvRouter router;
+    final KvStoreClient router;
 
     private final BrokerContext base;
 
@@ -51,7 +51,7 @@ final class KvEngine {
         var method = new GrpcPeerClient(channels, base.image, base.clock)
                 .method(KvStoreServiceGrpc.getKvMethod())
                 .withLocal(base.config.nodeId(), store::handle, base.ports.lookups());
-        this.router = new KvRouter(
+        this.router = new KvStoreClient(
                 new Router<>(locator, () -> topicCreator.get().ensureExists(), base.calls, method), base.clock);
     }
 

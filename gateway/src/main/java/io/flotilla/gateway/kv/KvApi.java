@@ -4,7 +4,7 @@ import com.google.common.base.Suppliers;
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.request.api.kv.KvRouter;
+import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
@@ -71,7 +71,7 @@ public final class KvApi {
     /** A heap estimate per call, besides its request and its gRPC stream. */
     private static final int CALL_BYTES = 2 << 10;
 
-    final KvRouter router;
+    final KvStoreClient store;
     final KvAccess access;
 
     private final GatewayContext context;
@@ -87,9 +87,9 @@ public final class KvApi {
 
     private final AtomicLong ids = new AtomicLong();
 
-    public KvApi(GatewayContext context, KvRouter router, Authorizer authorizer) {
+    public KvApi(GatewayContext context, KvStoreClient store, Authorizer authorizer) {
         this.context = context;
-        this.router = router;
+        this.store = store;
         this.access = new KvAccess(authorizer);
         this.requests = new MemoryPool(context.budget().limitBytes() / 4, context.budget()::addPooled);
         this.responses = new MemoryPool(context.budget().limitBytes() / 8, context.budget()::addPooled);
@@ -161,7 +161,7 @@ public final class KvApi {
         KvLimits.check(request);
         access.require(caller, request);
         var attempts =
-                new TxnAttempts(router, request.toBuilder().setRequestId(orNewId(request.getRequestId())), caller);
+                new TxnAttempts(store, request.toBuilder().setRequestId(orNewId(request.getRequestId())), caller);
         return charged(request, () -> retry(caller, () -> false, attempts::next))
                 .thenApply(KvResponse::getTxn);
     }
@@ -181,7 +181,7 @@ public final class KvApi {
         return CompletableFutures.allAsList(results)
                 .thenApply(all -> TxnBatchResponse.newBuilder()
                         .addAllResults(all)
-                        .setLeaderEndpoint(router.leaderEndpoint(caller))
+                        .setLeaderEndpoint(store.leaderEndpoint(caller))
                         .build());
     }
 
@@ -243,7 +243,7 @@ public final class KvApi {
         access.requireReadOrWrite(caller);
         return call(KvRequest.newBuilder().setDescribe(DescribeStoreRequest.getDefaultInstance()), caller)
                 .thenApply(response -> response.getDescribe().toBuilder()
-                        .setLeaderEndpoint(router.leaderEndpoint(caller))
+                        .setLeaderEndpoint(store.leaderEndpoint(caller))
                         .addAllBrokerEndpoints(brokerEndpoints(caller))
                         .build());
     }
@@ -261,7 +261,7 @@ public final class KvApi {
     }
 
     private CompletableFuture<KvResponse> call(KvRequest.Builder request, CallContext caller) {
-        return retry(caller, () -> false, () -> router.call(request, caller));
+        return retry(caller, () -> false, () -> store.call(request, caller));
     }
 
     /** Waits for the memory of the largest response, and holds it until the response is sent. */
@@ -270,7 +270,7 @@ public final class KvApi {
         MemoryPool.Lease lease = responses.acquire(
                 responseBytesMax, () -> context.loop(calls.get()).execute(() -> granted.complete(true)));
         var result = new CompletableFuture<KvResponse>();
-        var unused = retry(caller, () -> false, () -> granted.thenCompose(ready -> router.call(request, caller)))
+        var unused = retry(caller, () -> false, () -> granted.thenCompose(ready -> store.call(request, caller)))
                 .whenComplete((response, failure) -> {
                     if (failure == null) {
                         completeWhenItFits(result, response, lease);

@@ -55,7 +55,7 @@ final class PendingLock {
         var unused = api.retry(caller, result::isDone, () -> {
                     long waitMs = Math.min(KvApi.POLL_MS, TimeUnit.NANOSECONDS.toMillis(waitEndNanos - clock.nanos()));
                     api.access.require(caller, AclOperation.WRITE, request.getName());
-                    return api.router.call(
+                    return api.store.call(
                             KvRequest.newBuilder()
                                     .setWaitMs((int) Math.max(0, waitMs))
                                     .setLock(AcquireLock.newBuilder()
@@ -92,6 +92,6 @@ final class PendingLock {
         var unused = api.retry(
                 withoutDeadline,
                 () -> false,
-                () -> api.router.call(KvRequest.newBuilder().setLock(leave), caller));
+                () -> api.store.call(KvRequest.newBuilder().setLock(leave), caller));
     }
 }

@@ -1,6 +1,6 @@
 package io.flotilla.gateway.kv;
 
-import io.flotilla.broker.request.api.kv.KvRouter;
+import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -16,14 +16,14 @@ import java.util.concurrent.CompletableFuture;
  * applied, they also keep its known revision, so that a leader that has forgotten the id rejects them. One at a time.
  */
 final class TxnAttempts {
-    private final KvRouter router;
+    private final KvStoreClient store;
     private final TxnRequest.Builder request;
     private final CallContext caller;
 
     private volatile boolean revisionFixed;
 
-    TxnAttempts(KvRouter router, TxnRequest.Builder request, CallContext caller) {
-        this.router = router;
+    TxnAttempts(KvStoreClient store, TxnRequest.Builder request, CallContext caller) {
+        this.store = store;
         this.request = request;
         this.caller = caller;
         this.revisionFixed = request.hasKnownRevision();
@@ -32,14 +32,14 @@ final class TxnAttempts {
     CompletableFuture<KvResponse> next() {
         return revisionFixed
                 ? send()
-                : router.recentRevision(caller).thenCompose(revision -> {
+                : store.recentRevision(caller).thenCompose(revision -> {
                     request.setKnownRevision(revision);
                     return send();
                 });
     }
 
     private CompletableFuture<KvResponse> send() {
-        return router.call(KvRequest.newBuilder().setTxn(request), caller)
+        return store.call(KvRequest.newBuilder().setTxn(request), caller)
                 .whenComplete((response, failure) -> {
                     if (failure != null && StatusErrors.ofFailure(failure).outcome() == Outcome.UNKNOWN) {
                         revisionFixed = true;

@@ -9,7 +9,7 @@ import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
-import io.flotilla.broker.request.api.kv.KvRouter;
+import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.ManualLoop;
@@ -103,7 +103,7 @@ class WatchSessionTest {
         assertThat(gateway.peakBytes).isLessThanOrEqualTo(gateway.budget.limitBytes());
     }
 
-    private static KvRouter router() {
+    private static KvStoreClient router() {
         var state = new PartitionState(List.of(), List.of(), List.of(), 1, 0, 0, -1, PartitionPlan.NONE);
         TopicImage topic =
                 TopicImage.empty(InternalTopics.KV, ConsumeFixture.TOPIC_ID).withPartition(0, state);
@@ -111,7 +111,7 @@ class WatchSessionTest {
                 .withFeatureLevel(FeatureRange.KV)
                 .withTopics(MetadataImage.EMPTY.topics().with(topic))
                 .withRevision(1);
-        return new KvRouter(
+        return new KvStoreClient(
                 new Router<>(
                         new CoordinatorLocator(KvCoordinatorService.TOPIC, () -> image, (broker, listener) -> ""),
                         () -> CompletableFuture.completedFuture(image),

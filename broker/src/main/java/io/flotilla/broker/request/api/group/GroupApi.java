@@ -72,7 +72,7 @@ public final class GroupApi {
 
     private final AtomicLong connectionIds = new AtomicLong();
     private final GroupCoordinatorService coordinator;
-    private final GroupRequestRouter router;
+    private final GroupAdminClient admin;
     private final InternalTopicCreator topic;
     private final CoordinatorLocator offsetsPartitions;
     private final BrokerEndpoints endpoints;
@@ -80,14 +80,14 @@ public final class GroupApi {
 
     public GroupApi(
             GroupCoordinatorService coordinator,
-            GroupRequestRouter router,
+            GroupAdminClient admin,
             InternalTopicCreator topic,
             CoordinatorLocator offsetsPartitions,
             BrokerEndpoints endpoints,
             Authorizer authorizer) {
         this.authorizer = new GroupAuthorizer(authorizer);
         this.coordinator = coordinator;
-        this.router = router;
+        this.admin = admin;
         this.topic = topic;
         this.offsetsPartitions = offsetsPartitions;
         this.endpoints = endpoints;
@@ -242,7 +242,7 @@ public final class GroupApi {
     }
 
     public CompletionStage<ListGroupsResponse> listGroups(ListGroupsRequest request, CallContext caller) {
-        return router.list(request, caller)
+        return admin.list(request, caller)
                 .thenApply(all -> all.toBuilder()
                         .clearGroups()
                         .addAllGroups(authorizer.listable(all.getGroupsList(), group -> group.getGroup(), caller))
@@ -261,7 +261,7 @@ public final class GroupApi {
         return describe(
                         request.getGroupsList(),
                         caller,
-                        allowed -> router.describe(
+                        allowed -> admin.describe(
                                         request.toBuilder()
                                                 .clearGroups()
                                                 .addAllGroups(allowed)
@@ -298,7 +298,7 @@ public final class GroupApi {
     }
 
     public CompletionStage<DeleteGroupsResponse> deleteGroups(DeleteGroupsRequest request, CallContext caller) {
-        return delete(request.getGroupsList(), caller, allowed -> router.delete(allowed, caller))
+        return delete(request.getGroupsList(), caller, allowed -> admin.delete(allowed, caller))
                 .thenApply(all ->
                         DeleteGroupsResponse.newBuilder().addAllResults(all).build());
     }
@@ -366,11 +366,11 @@ public final class GroupApi {
                         .findFirst());
         return denied.isPresent()
                 ? CompletableFuture.failedFuture(denied.get().exception())
-                : audited(caller, request, router.reset(request, caller));
+                : audited(caller, request, admin.reset(request, caller));
     }
 
     private AuthorizedItems<String> authorize(List<String> groups, AclOperation operation, CallContext caller) {
-        GroupRequestRouter.checkCount(groups.size());
+        GroupAdminClient.checkCount(groups.size());
         return new AuthorizedItems<>(groups, group -> authorizer.check(caller, operation, group));
     }
 

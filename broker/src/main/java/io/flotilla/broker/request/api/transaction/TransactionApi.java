@@ -3,7 +3,7 @@ package io.flotilla.broker.request.api.transaction;
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
-import io.flotilla.broker.request.api.kv.KvRouter;
+import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
@@ -28,13 +28,13 @@ import java.util.concurrent.CompletionStage;
  */
 public final class TransactionApi implements TransactAttempts {
     private final Router<ForwardTransactionRequest, ForwardTransactionResponse> router;
-    private final KvRouter locks;
+    private final KvStoreClient locks;
     private final IsolationDetector isolation;
     private final Authorizer authorizer;
 
     public TransactionApi(
             Router<ForwardTransactionRequest, ForwardTransactionResponse> router,
-            KvRouter locks,
+            KvStoreClient locks,
             IsolationDetector isolation,
             Authorizer authorizer) {
         this.isolation = isolation;

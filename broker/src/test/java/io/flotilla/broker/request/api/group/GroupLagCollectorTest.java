@@ -188,7 +188,7 @@ class GroupLagCollectorTest {
     @Test
     void describeIncludesLagOnlyIfRequested() {
         var peers = new GrpcPeerClient(channels, this::image, loop);
-        var router = new GroupRequestRouter(
+        var router = new GroupAdminClient(
                 new Router<>(
                         places,
                         CompletableFuture::new,

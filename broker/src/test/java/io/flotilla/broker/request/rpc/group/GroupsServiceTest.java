@@ -26,8 +26,8 @@ import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.replication.partition.request.RecordingTransactionClient;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.RevisionWaiter;
+import io.flotilla.broker.request.api.group.GroupAdminClient;
 import io.flotilla.broker.request.api.group.GroupApi;
-import io.flotilla.broker.request.api.group.GroupRequestRouter;
 import io.flotilla.broker.request.rpc.InProcessBroker;
 import io.flotilla.broker.request.rpc.StubStream;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
@@ -117,7 +117,7 @@ class GroupsServiceTest {
     private final InProcessBroker broker = new InProcessBroker(GroupsService.definition(
             new GroupApi(
                     shards,
-                    new GroupRequestRouter(
+                    new GroupAdminClient(
                             new Router<>(
                                     places,
                                     creator::ensureExists,

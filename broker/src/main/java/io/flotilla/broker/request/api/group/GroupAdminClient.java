@@ -34,7 +34,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Sends group admin requests to their coordinators and merges the responses. Thread-safe. */
-public final class GroupRequestRouter {
+public final class GroupAdminClient {
     private static final int GROUPS_MAX = 1_000;
     private static final long TIMEOUT_MS_MAX = 30_000;
 
@@ -42,7 +42,7 @@ public final class GroupRequestRouter {
     private final PartitionLagClient lags;
     private final Router<CoordinateRequest, CoordinateResponse> router;
 
-    public GroupRequestRouter(Router<CoordinateRequest, CoordinateResponse> router, GrpcPeerClient peers) {
+    public GroupAdminClient(Router<CoordinateRequest, CoordinateResponse> router, GrpcPeerClient peers) {
         this.router = router;
         this.peers = peers;
         this.lags = new PartitionLagClient(peers, router::image);
@@ -85,7 +85,7 @@ public final class GroupRequestRouter {
     private CompletableFuture<List<GroupDescription>> withLag(List<GroupDescription> groups) {
         List<PartitionLagClient.PartitionOffset> places = groups.stream()
                 .flatMap(group -> group.getOffsetsList().stream())
-                .map(GroupRequestRouter::place)
+                .map(GroupAdminClient::place)
                 .toList();
         return lags.of(places)
                 .thenApply(found -> groups.stream()

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Sends requests to the leader of the key-value store, without retries. The first one in a cluster creates the store's
  * topic. Futures fail with a FlotillaException. Thread-safe.
  */
-public final class KvRouter {
+public final class KvStoreClient {
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Router<KvRequest, KvResponse> router;
@@ -27,7 +27,7 @@ public final class KvRouter {
     private final AtomicLong knownRevision = new AtomicLong();
     private volatile long staleAtNanos;
 
-    public KvRouter(Router<KvRequest, KvResponse> router, Clock clock) {
+    public KvStoreClient(Router<KvRequest, KvResponse> router, Clock clock) {
         this.clock = clock;
         this.staleAtNanos = clock.nanos();
         this.router = router;
