@@ -6,8 +6,10 @@ import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import io.flotilla.chaos.history.Workload;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
@@ -50,6 +52,7 @@ public final class Availability {
             .thenComparing(lane -> lane.key().length())
             .thenComparing(Lane::key));
     private final Map<Lane, Op> lastProgress = new HashMap<>();
+    private final Map<Workload, List<Stall>> pauses = new EnumMap<>(Workload.class);
     private final List<FaultWindow> faults;
 
     Availability(IndexedHistory history) {
@@ -73,6 +76,7 @@ public final class Availability {
             List<String> keys =
                     history.partitions().stream().map(PartitionHistory::key).toList();
             track(workload, keys, ops, loadEnd).forEach((key, op) -> lastProgress.put(new Lane(workload, key), op));
+            pauses.put(workload, pauses(ops, loadEnd));
             if (!declared.isEmpty() && !workload.rebalances()) {
                 ops.stream()
                         .collect(Collectors.groupingBy(Op::process))
@@ -120,6 +124,25 @@ public final class Availability {
         return last;
     }
 
+    /** The periods between the successful sends of each client, which changes its process after an unknown outcome. */
+    private static List<Stall> pauses(List<Op> ops, Op end) {
+        List<Stall> found = new ArrayList<>();
+        Map<Integer, Op> since = new HashMap<>();
+        Deque<Op> replaced = new ArrayDeque<>();
+        for (Op op : ops) {
+            Op last = since.computeIfAbsent(op.process(), added -> replaced.isEmpty() ? op : replaced.remove());
+            if (op.f() == Act.SEND && op.type() == OpType.OK) {
+                found.add(new Stall(last, op));
+                since.put(op.process(), op);
+            } else if (op.f() == Act.SEND && op.type() == OpType.INFO) {
+                replaced.add(last);
+                since.remove(op.process());
+            }
+        }
+        since.values().forEach(last -> found.add(new Stall(last, end)));
+        return found;
+    }
+
     private static boolean isProgress(Workload workload, Op op, Mop mop) {
         return mop instanceof Mop.Send send
                 ? send.outcome() == SendOutcome.ACKED
@@ -151,8 +174,19 @@ public final class Availability {
 
     /** The longest stall that overlaps the fault, counted from the fault's start at the earliest. */
     public long outageNanos(FaultWindow window, Lane lane) {
-        return stalls(lane)
-                .filter(stall ->
+        return longestNanos(window, stalls(lane));
+    }
+
+    /**
+     * As {@link #outageNanos}, until each client of the workload has written to any partition. The outage of transfers
+     * also includes the time until their random choice has reached every partition.
+     */
+    long pauseNanos(FaultWindow window, Workload workload) {
+        return longestNanos(window, pauses.getOrDefault(workload, List.of()).stream());
+    }
+
+    private static long longestNanos(FaultWindow window, Stream<Stall> stalls) {
+        return stalls.filter(stall ->
                         window.overlaps(stall.from().tNanos(), stall.to().tNanos()))
                 .mapToLong(stall -> stall.to().tNanos()
                         - Math.max(stall.from().tNanos(), window.start().tNanos()))

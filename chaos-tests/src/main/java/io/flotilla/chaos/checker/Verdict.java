@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.StringJoiner;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The result of checking a history.
@@ -111,6 +113,15 @@ public record Verdict(
         out.printf(
                 "outage      %s at %.1f s for %.1f s: %s%n",
                 window.label(), window.start().tNanos() / SECOND, window.nanos() / SECOND, outages);
+        if (transactions.isPresent()) {
+            String pauses = Stream.of(
+                            Workload.PRODUCER, Workload.TRANSFER, Workload.KAFKA_PRODUCER, Workload.KAFKA_TRANSFER)
+                    .filter(longest::containsKey)
+                    .map(workload -> String.format(
+                            Locale.ROOT, "%s %.1f s", workload, availability.pauseNanos(window, workload) / SECOND))
+                    .collect(Collectors.joining(", "));
+            out.printf("resumed     %s: %s%n", window.label(), pauses);
+        }
     }
 
     private double recoverySeconds() {

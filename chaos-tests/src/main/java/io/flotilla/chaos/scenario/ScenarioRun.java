@@ -155,7 +155,8 @@ public final class ScenarioRun {
         } else if (scenario == Scenario.KV) {
             arguments.add("--workloads=producer,hasty,consumer,kv");
         } else if (scenario == Scenario.TRANSACTIONS) {
-            arguments.add("--workloads=transfer,transform,consumer,kafka_transfer,kafka_transform,kafka_consumer");
+            arguments.add("--workloads=producer,transfer,transform,consumer,"
+                    + "kafka_producer,kafka_transfer,kafka_transform,kafka_consumer");
             // With the default of 30 s, two requests to a paused node would use up the time allowed for a failover.
             arguments.add("--kafka-config=request.timeout.ms=3000");
         }

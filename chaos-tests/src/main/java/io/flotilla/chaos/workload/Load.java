@@ -1,6 +1,7 @@
 package io.flotilla.chaos.workload;
 
 import io.flotilla.chaos.history.HistoryWriter;
+import io.flotilla.chaos.history.Money;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Mop.SendOutcome;
 import io.flotilla.chaos.history.Op.Act;
@@ -120,10 +121,11 @@ final class Load {
         return List.copyOf(awaited);
     }
 
-    /** Records the start of a send of one new value to each target. */
+    /** Records the start of a send of one new value to each target. Among transactions, the values carry no money. */
     List<Mop.Send> beginSend(int process, List<TopicPartition> targets) {
         List<Mop.Send> sends = targets.stream()
-                .map(target -> Mop.Send.unknown(target.toString(), newValue(target)))
+                .map(target -> Mop.Send.unknown(
+                        target.toString(), transactional ? Money.value(newValue(target), 0) : newValue(target)))
                 .toList();
         history.write(process, OpType.INVOKE, Act.SEND, sends);
         return sends;

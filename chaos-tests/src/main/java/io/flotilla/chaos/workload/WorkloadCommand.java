@@ -175,10 +175,9 @@ public final class WorkloadCommand implements Callable<Integer> {
             throw new CommandLine.ParameterException(
                     spec.commandLine(), "queue workloads cannot run with transactional ones; choose one kind");
         }
-        if (transactional && (partitions < 2 || !Collections.disjoint(selected, PLAIN_WRITERS))) {
+        if (transactional && partitions < 2) {
             throw new CommandLine.ParameterException(
-                    spec.commandLine(),
-                    "transactional workloads need at least 2 partitions, and none of the workloads " + PLAIN_WRITERS);
+                    spec.commandLine(), "transactional workloads need at least 2 partitions");
         }
     }
 

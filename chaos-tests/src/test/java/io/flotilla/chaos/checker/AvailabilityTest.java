@@ -52,6 +52,25 @@ class AvailabilityTest {
     }
 
     @Test
+    void outputComparesPlainWritesWithTheSlowestTransactionalClientAcrossItsProcesses() {
+        HistoryBuilder run = producing()
+                .runs(2, Workload.TRANSFER)
+                .runs(3, Workload.TRANSFER)
+                .injects(PAUSE)
+                .add(2, OpType.INVOKE, Act.SEND, Mop.Send.unknown("t-0", 9))
+                .waits(4)
+                .sent(1, 1, 1)
+                .sent(3, 2, 2)
+                .add(2, OpType.INFO, Act.SEND, Mop.Send.unknown("t-0", 9))
+                .runs(4, Workload.TRANSFER)
+                .waits(3)
+                .sent(4, 3, 3)
+                .removes(PAUSE);
+
+        assertThat(output(run)).containsPattern("resumed .*: producer 4.0 s, transfer 7.0 s");
+    }
+
+    @Test
     void aWriteJustAfterTheInjectionDoesNotHideALaterStall() {
         assertThat(paused().sent(1, 1, 1).waits(15).removes(PAUSE).anomalies()).containsOnly(AnomalyKind.UNAVAILABLE);
     }

@@ -31,7 +31,8 @@ import picocli.CommandLine;
 /** The transactional chaos workloads against a broker in this process, without faults. */
 @Tag("slow")
 class BankWorkloadTest {
-    private static final String WORKLOADS = "transfer,transform,consumer,kafka_transfer,kafka_transform,kafka_consumer";
+    private static final String WORKLOADS =
+            "producer,transfer,transform,consumer,kafka_producer,kafka_transfer,kafka_transform,kafka_consumer";
 
     @RegisterExtension
     static final FlotillaCluster CLUSTER =
