@@ -86,6 +86,7 @@ final class ClientEngine {
                         metadata::findLiveBootstrapServer,
                         () -> brokers(metadata),
                         broker -> metadata.view().isFenced(broker),
+                        metadata::prefer,
                         loop::wake,
                         ClientWiring.random()));
     }

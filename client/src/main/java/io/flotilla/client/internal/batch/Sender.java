@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Sender implements RecordRouter.Rejections {
     /** A response that takes longer than this suggests that the metadata is stale. */
-    private static final long SUSPECT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    public static final long SUSPECT_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -67,6 +67,11 @@ public final class Sender implements RecordRouter.Rejections {
 
         /** Whether batches must not linger. */
         boolean isFlushing();
+
+        /** Whether a request to a coordinator has taken {@link #SUSPECT_AFTER_NANOS}, including its retries. */
+        default boolean isStalled(long now) {
+            return false;
+        }
 
         /** The error with which all incomplete records must fail; null while the transaction can commit. */
         @Nullable
@@ -280,6 +285,7 @@ public final class Sender implements RecordRouter.Rejections {
     private long suspectStale(long now) {
         long oldest = links.oldestSentNanos();
         boolean silent = oldest != NEVER && now - oldest >= SUSPECT_AFTER_NANOS;
+        silent |= transaction != null && transaction.isStalled(now);
         if (silent || leaderMissing || router.hasUnrouted() || deliveries.isMisrouted()) {
             metadata.suspectStale(now);
             return SUSPECT_AFTER_NANOS;

@@ -8,6 +8,7 @@ import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -59,6 +60,11 @@ public final class CoordinatorSearch {
         return found;
     }
 
+    /** The coordinator if it is known. Triggers no lookup. */
+    public Optional<Endpoint> cached() {
+        return Optional.ofNullable(found);
+    }
+
     /** The last error that left the coordinator unknown. */
     FlotillaError last() {
         return last;
@@ -82,7 +88,7 @@ public final class CoordinatorSearch {
     }
 
     /**
-     * Forgets a coordinator that the metadata shows as fenced. Call once per request, so that stale metadata costs one
+     * Forgets a coordinator that the metadata shows as fenced. Call once per attempt, so that stale metadata costs one
      * lookup and blocks nothing.
      */
     public void forgetIf(Predicate<Endpoint> fenced) {

@@ -64,6 +64,10 @@ public final class MetadataFollower {
     private Optional<FlotillaError> authenticationFailure = Optional.empty();
 
     private @Nullable Attempt attempt;
+    private @Nullable Endpoint preferred;
+    /** The broker of the last watch, which the rotation skips. */
+    private @Nullable Endpoint previous;
+
     private int ring;
     private long now;
     private long notBeforeNanos;
@@ -115,7 +119,7 @@ public final class MetadataFollower {
                 received = true;
                 responded = true;
                 changed |= !update.isKeepalive();
-                take(update);
+                take(update, broker);
             }
         }
 
@@ -207,6 +211,11 @@ public final class MetadataFollower {
         return result;
     }
 
+    /** Opens the next watch on a broker that has just committed a write, and so is not cut off from the cluster. */
+    public void prefer(Endpoint broker) {
+        preferred = broker;
+    }
+
     /** Follows another topic. It appears in the view after a round trip. */
     public void follow(String topic) {
         if (topics.add(topic)) {
@@ -214,8 +223,9 @@ public final class MetadataFollower {
             point = Point.NONE;
             run.clear();
             if (attempt != null) {
-                ring--;
+                Endpoint same = attempt.broker;
                 leave(true);
+                preferred = same;
             }
         }
     }
@@ -331,8 +341,9 @@ public final class MetadataFollower {
     }
 
     private void open() {
-        Attempt next = new Attempt(nextBroker());
+        Attempt next = new Attempt(preferred == null ? nextBroker() : preferred);
         attempt = next;
+        previous = next.broker;
         run.clear();
         WatchTransport.Watch watch =
                 transport.open(next.broker, new WatchTransport.Request(List.copyOf(topics), point), next);
@@ -346,6 +357,7 @@ public final class MetadataFollower {
     /** Ends the current watch. The next broker is tried immediately if the watch worked, otherwise after a backoff. */
     private void leave(boolean worked) {
         Attempt ended = attempt;
+        preferred = null;
         attempt = null;
         if (ended != null) {
             ended.close();
@@ -361,10 +373,13 @@ public final class MetadataFollower {
         Set<Endpoint> candidates = new LinkedHashSet<>(view.endpoints());
         candidates.addAll(bootstrap);
         List<Endpoint> order = new ArrayList<>(candidates);
+        if (order.get(Math.floorMod(ring, order.size())).equals(previous)) {
+            ring++;
+        }
         return order.get(Math.floorMod(ring++, order.size()));
     }
 
-    private void take(MetadataUpdate update) {
+    private void take(MetadataUpdate update, Endpoint source) {
         boolean startsOver =
                 update.snapshot() && !run.isEmpty() && !run.get(run.size() - 1).snapshot();
         if (startsOver) {
@@ -384,11 +399,25 @@ public final class MetadataFollower {
             run.forEach(part -> unauthorized.addAll(part.topics().unauthorized()));
         }
         authenticationFailure = Optional.empty();
+        disconnectFenced(next, source);
         view = next;
         point = update.point();
         newest = point;
         complete = true;
         run.clear();
+    }
+
+    /**
+     * A frozen or cut-off broker would hold each call until its deadline. Disconnects once per fencing, so that stale
+     * metadata blocks nothing. A broker that reports its own fencing still responds.
+     */
+    private void disconnectFenced(ClusterView next, Endpoint source) {
+        for (BrokerNode broker : next.brokers()) {
+            Endpoint endpoint = broker.endpoint();
+            if (broker.fenced() && !endpoint.equals(source) && next.isFenced(endpoint) && !view.isFenced(endpoint)) {
+                transport.disconnect(endpoint);
+            }
+        }
     }
 
     /** An older snapshot would revert topics and leaders that are already known. */

@@ -12,6 +12,9 @@ public interface WatchTransport {
     /** Checks that a broker responds within the timeout. Exactly one listener method is called. */
     void probe(Endpoint broker, long timeoutMs, ProbeListener listener);
 
+    /** Fails all of this client's calls to the broker. Does nothing if the client has no connections of its own. */
+    default void disconnect(Endpoint broker) {}
+
     /**
      * The parameters of a watch.
      *

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * One channel per broker. A disconnected channel is discarded, so that the next attempt connects immediately and the
@@ -36,10 +37,15 @@ public final class ChannelPool implements BrokerChannels, AutoCloseable {
 
     @Override
     public void discardUnlessReady(Endpoint broker) {
+        discard(broker, channel -> channel.getState(false) != ConnectivityState.READY);
+    }
+
+    /** Fails the calls on the broker's channel if it meets the condition. The next call connects again. */
+    void discard(Endpoint broker, Predicate<ManagedChannel> condition) {
         ManagedChannel lost;
         synchronized (this) {
             ManagedChannel channel = channels.get(broker);
-            if (channel == null || channel.getState(false) == ConnectivityState.READY) {
+            if (channel == null || !condition.test(channel)) {
                 return;
             }
             lost = channels.remove(broker);

@@ -21,10 +21,10 @@ public final class GrpcWatchTransport implements WatchTransport {
     private static final TopicRef NO_TOPIC =
             TopicRef.newBuilder().setId(Ids.bytes(new TopicId(new UUID(0, 0)))).build();
 
-    private final BrokerChannels channels;
+    private final ChannelPool channels;
     private final Executor loop;
 
-    public GrpcWatchTransport(BrokerChannels channels, Executor loop) {
+    public GrpcWatchTransport(ChannelPool channels, Executor loop) {
         this.channels = channels;
         this.loop = loop;
     }
@@ -49,6 +49,11 @@ public final class GrpcWatchTransport implements WatchTransport {
         call.send(Views.request(request));
         call.halfClose();
         return call::close;
+    }
+
+    @Override
+    public void disconnect(Endpoint broker) {
+        channels.discard(broker, channel -> true);
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -69,6 +70,7 @@ public final class TransactionManager implements Sender.Transaction {
      * @param bootstrap chooses the broker for the first request. Called and completed on the loop; never fails
      * @param brokers all known brokers; never empty. Called on the loop
      * @param fenced whether the metadata shows this broker as fenced. Called on the loop
+     * @param initialized receives the coordinator that has completed initTransactions. Called on the loop
      * @param wake makes the loop advance
      * @param random not shared with other code
      */
@@ -77,6 +79,7 @@ public final class TransactionManager implements Sender.Transaction {
             Supplier<CompletableFuture<Endpoint>> bootstrap,
             Supplier<List<Endpoint>> brokers,
             Predicate<Endpoint> fenced,
+            Consumer<Endpoint> initialized,
             Runnable wake,
             RandomGenerator random) {}
 
@@ -108,6 +111,8 @@ public final class TransactionManager implements Sender.Transaction {
     private boolean started;
 
     private long incompleteRecords;
+    /** When the current request counts as stalled. */
+    private long stalledAtNanos;
 
     public TransactionManager(String id, Backoff.Limits retries, Ports ports) {
         this.id = id;
@@ -238,8 +243,12 @@ public final class TransactionManager implements Sender.Transaction {
 
     /** The last error of the request that is being retried; null if there is none. */
     public synchronized @Nullable FlotillaError lastError() {
-        CoordinatorCall call = request == null ? offsets.peek() : request;
+        CoordinatorCall call = currentCall();
         return call == null ? null : call.lastError();
+    }
+
+    private @Nullable CoordinatorCall currentCall() {
+        return request == null ? offsets.peek() : request;
     }
 
     /** Aborts the open transaction, unless it is already ending. The future is done once it has ended. */
@@ -268,6 +277,12 @@ public final class TransactionManager implements Sender.Transaction {
     @Override
     public synchronized boolean isFlushing() {
         return state == State.COMMITTING || !offsets.isEmpty();
+    }
+
+    @Override
+    public synchronized boolean isStalled(long now) {
+        CoordinatorCall call = currentCall();
+        return call != null && call.isStarted() && now - stalledAtNanos >= 0;
     }
 
     /** An abort need not wait for requests in flight, because it fences their epoch. */
@@ -300,8 +315,10 @@ public final class TransactionManager implements Sender.Transaction {
     private long advance(CoordinatorCall call, CoordinatorSearch search, long now) {
         if (!call.isStarted()) {
             search.forgetIf(ports.fenced());
+            stalledAtNanos = now + Sender.SUSPECT_AFTER_NANOS;
         }
-        return Math.min(call.advance(now), search.advance(now));
+        long wait = Math.min(call.advance(now), search.advance(now));
+        return stalledAtNanos - now > 0 ? Math.min(wait, stalledAtNanos - now) : wait;
     }
 
     /** Handles a record or offsets that have failed. */
@@ -365,6 +382,9 @@ public final class TransactionManager implements Sender.Transaction {
                 if (request == this) {
                     producer = response.producer();
                     coordinator.useHint(response.coordinator());
+                    if (state == State.INITIALIZING) {
+                        coordinator.cached().ifPresent(ports.initialized());
+                    }
                     complete(State.READY, null);
                 }
             }
@@ -376,6 +396,7 @@ public final class TransactionManager implements Sender.Transaction {
                 attemptsInDoubt -= error.outcome() == Outcome.NOT_APPLIED ? 1 : 0;
                 if (error.code().mayPass()) {
                     retry(error);
+                    coordinator.forgetIf(ports.fenced()); // the hint of a broker whose metadata lags
                 } else {
                     end(error);
                 }
@@ -432,6 +453,7 @@ public final class TransactionManager implements Sender.Transaction {
             synchronized (TransactionManager.this) {
                 if (error.code().mayPass() && error.code().kind() != ErrorKind.NOT_FOUND) {
                     retry(error);
+                    search.forgetIf(ports.fenced());
                 } else {
                     end(error);
                 }

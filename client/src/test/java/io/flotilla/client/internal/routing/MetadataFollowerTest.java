@@ -33,6 +33,7 @@ class MetadataFollowerTest {
         private final List<Request> requests = new ArrayList<>();
         private final List<ProbeListener> probes = new ArrayList<>();
         private final List<Endpoint> probed = new ArrayList<>();
+        private final List<Endpoint> disconnected = new ArrayList<>();
         private Listener listener;
         private int closed;
 
@@ -48,6 +49,11 @@ class MetadataFollowerTest {
         public void probe(Endpoint broker, long timeoutMs, ProbeListener received) {
             probed.add(broker);
             probes.add(received);
+        }
+
+        @Override
+        public void disconnect(Endpoint broker) {
+            disconnected.add(broker);
         }
 
         private Request lastRequest() {
@@ -92,6 +98,37 @@ class MetadataFollowerTest {
     void noWatchIsOpenedBeforeTopicIsFollowed() {
         after(1_000);
         assertThat(brokers.opened).isEmpty();
+    }
+
+    @Test
+    void fencedBrokerIsDisconnectedOnceUnlessItServesTheWatch() {
+        follower.prefer(ONE);
+        following();
+        brokers.listener.updated(new MetadataUpdate(
+                new Point("history", 6),
+                false,
+                true,
+                new MetadataUpdate.Brokers(
+                        List.of(new BrokerNode(1, ONE, "", true), new BrokerNode(2, TWO, "", true)), List.of()),
+                new MetadataUpdate.Topics(List.of(), List.of())));
+        brokers.listener.updated(update(7, false, topic(2, 1)));
+
+        assertThat(brokers.disconnected).containsExactly(TWO);
+    }
+
+    @Test
+    void preferredBrokerKeepsTheWatchUntilItFails() {
+        var coordinator = new Endpoint("coordinator", 9092);
+        follower.prefer(coordinator);
+        following();
+        follower.follow("albums");
+        after(0);
+        assertThat(brokers.opened).containsExactly(coordinator, coordinator);
+
+        brokers.listener.broken(GONE);
+        after(0);
+        after(1_000);
+        assertThat(brokers.opened.get(2)).isIn(ONE, TWO);
     }
 
     @Test

@@ -16,6 +16,7 @@ import io.flotilla.client.internal.transaction.TransactionTransport.NextEpoch;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
@@ -44,7 +45,13 @@ class TransactionManagerTest {
             "payments",
             new Backoff.Limits(10, 10),
             new TransactionManager.Ports(
-                    brokers, () -> live, () -> known, fenced::contains, () -> {}, new SplittableRandom(1)));
+                    brokers,
+                    () -> live,
+                    () -> known,
+                    fenced::contains,
+                    coordinator -> {},
+                    () -> {},
+                    new SplittableRandom(1)));
     private long nowNanos;
 
     /** Records the requests, and keeps the listener of the last one of each kind. */
@@ -344,6 +351,22 @@ class TransactionManagerTest {
         assertThat(requests()).containsExactly("commit epoch 0 to bootstrap:1");
         succeed(commit, 1);
         assertThat(CompletableFuture.allOf(first, second)).isCompleted();
+    }
+
+    @Test
+    void hintThatNamesAFencedBrokerIsIgnored() {
+        fenced.add(new Endpoint("frozen", 1));
+        assertThat(manager.init()).isNotDone();
+        requests();
+
+        brokers.epoch.failed(new FlotillaError(
+                ErrorCode.NOT_COORDINATOR,
+                "moved",
+                Outcome.NOT_APPLIED,
+                Optional.of(new LeaderHint(3, "frozen:1", 0)),
+                0));
+
+        assertThat(requests()).containsExactly("init to bootstrap:1");
     }
 
     @Test
