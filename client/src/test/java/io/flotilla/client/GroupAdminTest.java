@@ -28,6 +28,7 @@ import io.flotilla.proto.v1.ResetOffsetsResponse;
 import io.flotilla.proto.v1.Subscription;
 import io.flotilla.proto.v1.TopicRef;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -78,8 +79,14 @@ class GroupAdminTest {
         private final BlockingQueue<Object> requests = new LinkedBlockingQueue<>();
         private final BlockingQueue<ErrorCode> describeErrors = new LinkedBlockingQueue<>();
 
+        private final BlockingQueue<RuntimeException> failures = new LinkedBlockingQueue<>();
+
         private <A> void respond(Object request, A response, StreamObserver<A> reply) {
             requests.add(request);
+            if (!failures.isEmpty()) {
+                reply.onError(failures.remove());
+                return;
+            }
             reply.onNext(response);
             reply.onCompleted();
         }
@@ -252,6 +259,42 @@ class GroupAdminTest {
         List<OperationResult<String>> deleted = groups.deleteConsumerGroups(List.of("old", "nobody"));
         assertThat(deleted.get(0).succeeded()).isTrue();
         assertThat(deleted.get(1).error()).contains(NOT_FOUND);
+    }
+
+    @Test
+    void rejectionAfterALostResponseIsUnknown() {
+        broker.failures.addAll(List.of(Status.UNAVAILABLE.asRuntimeException(), StatusErrors.toStatus(NOT_FOUND)));
+
+        assertThatThrownBy(() -> groups.deleteConsumerGroups(List.of("old")))
+                .hasMessageContaining("GROUP_ID_NOT_FOUND (UNKNOWN)");
+    }
+
+    @Test
+    void rejectionOfOneGroupAfterALostResponseIsUnknown() {
+        broker.failures.add(Status.UNAVAILABLE.asRuntimeException());
+
+        assertThat(groups.deleteConsumerGroups(List.of("old", "nobody")))
+                .extracting(OperationResult::error)
+                .containsExactly(
+                        Optional.empty(), Optional.of(FlotillaError.unknown(NOT_FOUND.code(), NOT_FOUND.message())));
+    }
+
+    @Test
+    void timeoutAfterALostResponseIsUnknown() {
+        FlotillaError overloaded =
+                FlotillaError.notApplied(ErrorCode.OVERLOADED, "busy").withRetryAfterMs(3_600_000);
+        broker.failures.addAll(List.of(Status.UNAVAILABLE.asRuntimeException(), StatusErrors.toStatus(overloaded)));
+
+        assertThatThrownBy(() -> groups.deleteConsumerGroups(List.of("old")))
+                .hasMessageContainingAll("OVERLOADED (UNKNOWN)", "default.api.timeout.ms");
+    }
+
+    @Test
+    void rejectionAfterARejectionIsNotApplied() {
+        broker.failures.add(StatusErrors.toStatus(FlotillaError.notApplied(ErrorCode.NOT_COORDINATOR, "moved")));
+
+        assertThat(groups.deleteConsumerGroups(List.of("nobody")).get(0).error())
+                .contains(NOT_FOUND);
     }
 
     @Test

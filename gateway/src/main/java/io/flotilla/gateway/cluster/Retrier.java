@@ -3,8 +3,8 @@ package io.flotilla.gateway.cluster;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.error.Outcome;
 import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -36,11 +36,9 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
         private final CompletableFuture<T> result = new CompletableFuture<>();
         private final String awaited;
         private final Supplier<CompletableFuture<T>> request;
-        private @Nullable Backoff backoff;
+        private final RetryState retry =
+                new RetryState(new Backoff(BACKOFF, () -> context.newRandom().nextDouble()), deadlineNanos);
         private ControlLoop.Timer timeout = ControlLoop.Timer.NONE;
-        private String lastError = "";
-        private boolean inFlight;
-        private boolean inDoubt;
 
         Call(String awaited, Supplier<CompletableFuture<T>> request) {
             this.awaited = awaited;
@@ -49,14 +47,14 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
 
         void start() {
             timeout = loop.after(
-                    Math.max(0, deadlineNanos - context.clock().nanos()),
-                    () -> fail(ErrorCode.REQUEST_TIMED_OUT, "timed out waiting for " + awaited + lastError));
+                    retry.remainingNanos(context.clock().nanos()),
+                    () -> fail(retry.timedOut("timed out waiting for " + awaited)));
             send();
         }
 
         private void send() {
             if (!result.isDone()) {
-                inFlight = true;
+                retry.onSend();
                 // Composed, so that an exception from the supplier fails this call and not the loop.
                 var unused = CompletableFuture.completedFuture(request)
                         .thenCompose(Supplier::get)
@@ -65,29 +63,27 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
         }
 
         private void onResponse(T response, @Nullable Throwable failure) {
-            inFlight = false;
             if (failure == null) {
                 timeout.cancel();
-                result.complete(response);
+                result.complete(retry.onResponse(response));
                 return;
             }
             FlotillaError error = StatusErrors.ofFailure(failure);
-            inDoubt |= error.outcome() == Outcome.UNKNOWN;
+            // Markers take a few milliseconds, much less than the delay that coordinators suggest to clients.
+            boolean awaitsMarkers = error.code() == ErrorCode.CONCURRENT_TRANSACTIONS
+                    || error.code() == ErrorCode.UNSTABLE_OFFSET_COMMIT;
+            retry.onFailure(awaitsMarkers ? error.withRetryAfterMs(0) : error);
+            long nowNanos = context.clock().nanos();
             if (!error.code().mayPass() || cancelled.getAsBoolean()) {
-                fail(error.code(), error.message());
-            } else {
-                lastError = "; the last error was " + error.code() + ": " + error.message();
-                backoff = backoff == null ? new Backoff(BACKOFF, context.newRandom()::nextDouble) : backoff;
-                loop.after(backoff.nextNanos(), this::send);
+                fail(retry.finalError(FlotillaError.notApplied(error.code(), error.message()))); // drops a peer's hint
+            } else if (retry.hasTimeToRetry(nowNanos)) {
+                loop.after(retry.waitNanos(nowNanos), this::send);
             }
         }
 
-        private void fail(ErrorCode code, String message) {
+        private void fail(FlotillaError error) {
             timeout.cancel();
-            result.completeExceptionally((inFlight || inDoubt
-                            ? FlotillaError.unknown(code, message)
-                            : FlotillaError.notApplied(code, message))
-                    .exception());
+            result.completeExceptionally(error.exception());
         }
     }
 }

@@ -1,11 +1,13 @@
 package io.flotilla.model.wire;
 
 import com.google.protobuf.Duration;
+import com.google.protobuf.Message;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.proto.v1.Error;
+import java.util.List;
 import java.util.Optional;
 
 /** Converts errors to and from the message that responses carry. */
@@ -51,6 +53,28 @@ public final class Errors {
                         : Outcome.UNKNOWN,
                 leader,
                 message.hasRetryAfter() ? ms(message.getRetryAfter()) : 0);
+    }
+
+    /** Sets the outcome of every error in a protobuf message, at any depth, to UNKNOWN. Returns other values as is. */
+    @SuppressWarnings("unchecked") // a message's builder builds the same type
+    public static <R> R withUnknownOutcomes(R response) {
+        if (response instanceof Error error && error.getCode() != 0) {
+            return (R) error.toBuilder()
+                    .setOutcome(io.flotilla.proto.v1.Outcome.OUTCOME_UNKNOWN)
+                    .build();
+        } else if (response instanceof Message message) {
+            Message.Builder copy = message.toBuilder();
+            message.getAllFields()
+                    .forEach((field, value) -> copy.setField(
+                            field,
+                            value instanceof List<?> items
+                                    ? items.stream()
+                                            .map(Errors::withUnknownOutcomes)
+                                            .toList()
+                                    : withUnknownOutcomes(value)));
+            return (R) copy.build();
+        }
+        return response;
     }
 
     static Duration duration(long ms) {

@@ -4,11 +4,10 @@ import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.error.Outcome;
 import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AdministerRequest;
@@ -169,31 +168,29 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
         return forwarded.result;
     }
 
-    /** An in-flight request. Loop thread only. */
+    /** An in-flight request. Owned by the loop, until a response completes it on the transport's thread. */
     private final class Forwarded<P> {
         private final CompletableFuture<P> result = new CompletableFuture<>();
         /** Makes one attempt with the given timeout in milliseconds. */
         private final LongFunction<CompletionStage<P>> call;
 
-        private final long untilNanos;
-        private final Backoff backoff = new Backoff(Backoff.FAST);
-        private boolean mayBeApplied;
-        private String lastFailure = "no attempt was made";
+        private final RetryState retry;
 
         Forwarded(LongFunction<CompletionStage<P>> call, long untilNanos) {
             this.call = call;
-            this.untilNanos = untilNanos;
+            this.retry = new RetryState(new Backoff(Backoff.FAST), untilNanos);
         }
 
         void attempt() {
-            long leftMs = (untilNanos - clock.nanos()) / MS;
+            long leftMs = retry.remainingNanos(clock.nanos()) / MS;
             if (leftMs <= 0) {
-                result.completeExceptionally(timedOut().exception());
+                result.completeExceptionally(
+                        retry.timedOut("no active controller responded in time").exception());
                 return;
             }
             call.apply(Math.min(leftMs, ATTEMPT_MS_MAX)).whenComplete((response, failure) -> {
                 if (failure == null) {
-                    result.complete(response);
+                    result.complete(retry.onResponse(response));
                 } else {
                     loop.execute(() -> failed(StatusErrors.ofFailure(failure)));
                 }
@@ -201,22 +198,13 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
         }
 
         private void failed(FlotillaError error) {
-            mayBeApplied |= error.outcome() == Outcome.UNKNOWN;
-            lastFailure = error.message();
+            retry.onFailure(error);
             ErrorKind kind = error.code().kind();
             if (kind != ErrorKind.UNAVAILABLE && kind != ErrorKind.RESOURCE_EXHAUSTED) {
-                result.completeExceptionally(error.exception());
+                result.completeExceptionally(retry.finalError(error).exception());
                 return;
             }
-            long waitNanos = Math.min(backoff.nextNanos(), Math.max(0, untilNanos - clock.nanos()));
-            loop.after(waitNanos, this::attempt);
-        }
-
-        private FlotillaError timedOut() {
-            String message = "no active controller responded in time; last attempt: " + lastFailure;
-            return mayBeApplied
-                    ? FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, message)
-                    : FlotillaError.notApplied(ErrorCode.REQUEST_TIMED_OUT, message);
+            loop.after(retry.waitNanos(clock.nanos()), this::attempt);
         }
     }
 }

@@ -9,6 +9,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.retry.RetryState;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -32,6 +33,8 @@ public final class OffsetLookup {
     private static final int QUERIES_PER_CALL = 200;
 
     private static final long NEVER = Long.MAX_VALUE;
+    private static final FlotillaError NO_LEADER =
+            FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "no leader is known");
 
     private final MetadataFollower metadata;
     private final FetchTransport transport;
@@ -55,23 +58,22 @@ public final class OffsetLookup {
     private final class Request implements FetchTransport.OffsetListener {
         private final PartitionName partition;
         private final OffsetQuestion query;
-        private final long timeoutNanos;
         private final FetchTransport.OffsetListener listener;
-        private final Backoff backoff = new Backoff(pauses, new SplittableRandom(variation)::nextDouble);
+        /** Its times count from {@link #startedNanos}. */
+        private final RetryState retry;
+
         private @Nullable Location where;
         private long startedNanos;
         private boolean started;
-        private boolean inFlight;
         private boolean overdue;
         private int failedAttempts;
-        private long pauseNanos;
-        private long notBeforeNanos = Long.MIN_VALUE;
-        private FlotillaError last = FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "no leader is known");
 
         Request(PartitionName partition, OffsetQuestion query, long timeoutMs, FetchTransport.OffsetListener listener) {
             this.partition = partition;
             this.query = query;
-            this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+            this.retry = new RetryState(
+                    new Backoff(pauses, new SplittableRandom(variation)::nextDouble),
+                    TimeUnit.MILLISECONDS.toNanos(timeoutMs));
             this.listener = listener;
         }
 
@@ -84,10 +86,8 @@ public final class OffsetLookup {
 
         @Override
         public void failed(FlotillaError error) {
-            inFlight = false;
+            retry.onFailure(error);
             failedAttempts++;
-            last = error;
-            pauseNanos = backoff.nextNanos(error);
             Location rejectedBy = where;
             if (rejectedBy != null) {
                 error.leader().ifPresent(hint -> metadata.hint(rejectedBy.topic(), rejectedBy.partition(), hint));
@@ -133,7 +133,7 @@ public final class OffsetLookup {
 
     /** Whether a lookup has no leader or is overdue, which suggests stale metadata. */
     public boolean isStuck() {
-        return open.stream().anyMatch(request -> !request.inFlight || request.overdue);
+        return open.stream().anyMatch(request -> !request.retry.isInFlight() || request.overdue);
     }
 
     private long advance(Request request, long now) {
@@ -141,8 +141,8 @@ public final class OffsetLookup {
             request.started = true;
             request.startedNanos = now;
         }
-        long left = request.startedNanos + request.timeoutNanos - now;
-        if (request.inFlight && left > 0) {
+        long left = request.retry.remainingNanos(now - request.startedNanos);
+        if (request.retry.isInFlight() && left > 0) {
             return left;
         }
         boolean missing = metadata.isSettled() && !metadata.view().has(request.partition);
@@ -155,22 +155,19 @@ public final class OffsetLookup {
             request.end(FlotillaError.notApplied(
                     ErrorCode.REQUEST_TIMED_OUT,
                     "offset lookup for " + request.partition + " timed out; the last attempt failed with "
-                            + request.last));
+                            + Objects.requireNonNullElse(request.retry.lastError(), NO_LEADER)));
             return NEVER;
         }
-        if (request.pauseNanos > 0) {
-            request.notBeforeNanos = now + request.pauseNanos;
-            request.pauseNanos = 0;
-        }
-        if (now < request.notBeforeNanos) {
-            return Math.min(left, request.notBeforeNanos - now);
+        long wait = request.retry.waitNanos(now - request.startedNanos);
+        if (wait > 0) {
+            return wait;
         }
         Location where = metadata.view().locate(request.partition, request.failedAttempts);
         if (where == null) {
             return Math.min(left, missing ? UNKNOWN_PARTITION_GRACE_NANOS : left);
         }
         request.where = where;
-        request.inFlight = true;
+        request.retry.onSend();
         due.computeIfAbsent(where.leader().endpoint(), leader -> new ArrayList<>())
                 .add(new FetchTransport.OffsetCall(where, request.query, request));
         return left;

@@ -58,15 +58,6 @@ public final class CommittedOffsets {
         }
 
         @Override
-        public void failed(FlotillaError error) {
-            if (error.code().mayPass()) {
-                retry(error);
-            } else {
-                end(error);
-            }
-        }
-
-        @Override
         protected void end(FlotillaError error) {
             if (open.remove(this)) {
                 listener.failed(error);

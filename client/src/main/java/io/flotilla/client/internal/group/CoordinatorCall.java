@@ -4,6 +4,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.retry.RetryState;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -13,34 +14,36 @@ public abstract class CoordinatorCall {
 
     private static final long ATTEMPT_TIMEOUT_MS = 5_000;
 
+    /** Its times count from {@link #startedNanos}. */
+    protected final RetryState retry;
+
     private final CoordinatorSearch search;
-    private final Backoff backoff;
-    private final long timeoutNanos;
     private boolean started;
     private long startedNanos;
-    private boolean inFlight;
     private @Nullable Endpoint coordinator;
-    private long pauseNanos;
-    private long notBeforeNanos = Long.MIN_VALUE;
-    private @Nullable FlotillaError last;
 
     protected CoordinatorCall(CoordinatorSearch search, Backoff backoff, long timeoutMs) {
         this.search = search;
-        this.backoff = backoff;
-        this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
+        this.retry = new RetryState(backoff, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
     }
 
-    /** Sends one attempt. After a retriable failure, the subclass calls {@link #retry}. */
+    /** Sends one attempt, whose failure goes to {@link #failed}. */
     protected abstract void send(Endpoint endpoint, long timeoutMs);
 
     /** Fails the request. */
     protected abstract void end(FlotillaError error);
 
-    /** Schedules a retry, and looks up the coordinator again if the error suggests that it has moved. */
-    protected final void retry(FlotillaError error) {
-        inFlight = false;
-        last = error;
-        pauseNanos = Math.max(1, backoff.nextNanos(error));
+    protected boolean isRetriable(FlotillaError error) {
+        return error.code().mayPass();
+    }
+
+    /** Ends the request or schedules a retry. Looks up the coordinator again if it may have moved. */
+    public void failed(FlotillaError error) {
+        retry.onFailure(error);
+        if (!isRetriable(error)) {
+            end(retry.finalError(error));
+            return;
+        }
         Endpoint failed = coordinator;
         boolean elsewhere = switch (error.code()) {
             case NOT_COORDINATOR, COORDINATOR_NOT_AVAILABLE, REQUEST_TIMED_OUT -> true;
@@ -53,7 +56,8 @@ public abstract class CoordinatorCall {
 
     /** The error of the last failed attempt, or else of the coordinator lookup. */
     public final FlotillaError lastError() {
-        if (last == null && inFlight) {
+        FlotillaError last = retry.lastError();
+        if (last == null && retry.isInFlight()) {
             return FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "no response from " + coordinator);
         }
         return last == null ? search.last() : last;
@@ -69,34 +73,27 @@ public abstract class CoordinatorCall {
             started = true;
             startedNanos = now;
         }
-        long left = startedNanos + timeoutNanos - now;
-        if (inFlight && left > 0) {
-            return left;
-        }
-        if (left <= 0) {
-
-            end(FlotillaError.unknown(
-                    ErrorCode.REQUEST_TIMED_OUT, "the coordinator request timed out; last error: " + lastError()));
+        long left = retry.remainingNanos(now - startedNanos);
+        if (left == 0) {
+            end(retry.finalError(FlotillaError.notApplied(
+                    ErrorCode.REQUEST_TIMED_OUT, "the coordinator request timed out; last error: " + lastError())));
             return NEVER;
         }
-        if (pauseNanos > 0) {
-            notBeforeNanos = now + pauseNanos;
-            pauseNanos = 0;
-        }
-        if (now < notBeforeNanos) {
-            return Math.min(left, notBeforeNanos - now);
+        long wait = retry.waitNanos(now - startedNanos);
+        if (wait > 0) {
+            return wait;
         }
         FlotillaError fatalError = search.fatalError();
         Endpoint known = search.coordinator();
         if (known == null) {
             if (fatalError != null) {
-                end(fatalError);
+                end(retry.finalError(fatalError));
                 return NEVER;
             }
             return left;
         }
         coordinator = known;
-        inFlight = true;
+        retry.onSend();
         send(known, Math.max(1, Math.min(ATTEMPT_TIMEOUT_MS, TimeUnit.NANOSECONDS.toMillis(left))));
         return left;
     }

@@ -5,6 +5,7 @@ import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Committer;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
 import java.util.ArrayDeque;
@@ -61,7 +62,7 @@ public final class OffsetCommits {
             if (incarnation != NO_INCARNATION) {
                 OptionalInt epoch = membership.epochIn(incarnation);
                 if (epoch.isEmpty()) {
-                    end(FlotillaError.notApplied(
+                    failed(FlotillaError.notApplied(
                             ErrorCode.UNKNOWN_MEMBER_ID,
                             "the member has lost its partitions, which may now be assigned to other members"));
                     return;
@@ -74,31 +75,23 @@ public final class OffsetCommits {
 
         @Override
         public void onResponse(CommitErrors response) {
+            retry.onResponse(response);
             FlotillaError passing = null;
             for (GroupPartition partition : new TreeMap<>(open).keySet()) {
                 FlotillaError error = response.errors().get(partition);
-                if (error != null && !isReassigned(error) && mayPass(error)) {
-                    passing = error;
+                if (error != null && !isReassigned(error) && isRetriable(error)) {
+                    passing = passing == null || error.outcome() == Outcome.UNKNOWN ? error : passing;
                     continue;
                 }
                 open.remove(partition);
                 if (error != null) {
-                    failures.put(partition, error);
+                    failures.put(partition, retry.finalError(error));
                 }
             }
             if (passing == null) {
                 finish();
             } else {
-                retry(passing);
-            }
-        }
-
-        @Override
-        public void failed(FlotillaError error) {
-            if (mayPass(error)) {
-                retry(error);
-            } else {
-                end(error);
+                failed(passing);
             }
         }
 
@@ -107,8 +100,9 @@ public final class OffsetCommits {
             return error.code() == ErrorCode.STALE_MEMBER_EPOCH;
         }
 
-        /** Whether to retry. A member retries STALE_MEMBER_EPOCH, because its new epoch may be about to arrive. */
-        private boolean mayPass(FlotillaError error) {
+        /** A member retries STALE_MEMBER_EPOCH, because its new epoch may be about to arrive. */
+        @Override
+        protected boolean isRetriable(FlotillaError error) {
             return switch (error.code()) {
                 case STALE_MEMBER_EPOCH -> incarnation != NO_INCARNATION;
                 case UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID -> false;

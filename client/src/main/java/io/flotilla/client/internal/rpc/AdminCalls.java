@@ -5,6 +5,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.AdminServiceGrpc;
@@ -196,10 +197,10 @@ public final class AdminCalls {
             Optional<Endpoint> only,
             Function<A, Optional<FlotillaError>> errorIn) {
         long deadline = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(timeouts.callMs());
-        Backoff backoff = new Backoff(timeouts.pauses(), random::nextDouble);
+        var retry = new RetryState(new Backoff(timeouts.pauses(), random::nextDouble), deadline);
         while (true) {
             Endpoint broker = only.orElseGet(() -> brokers.get(0));
-            long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - clock.nanos()));
+            long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(retry.remainingNanos(clock.nanos())));
             FlotillaError error;
             try {
                 CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(
@@ -207,24 +208,24 @@ public final class AdminCalls {
                 A response = ClientCalls.blockingUnaryCall(channels.to(broker), method, options, request);
                 Optional<FlotillaError> embedded = errorIn.apply(response);
                 if (embedded.isEmpty()) {
-                    return response;
+                    return retry.onResponse(response);
                 }
                 error = embedded.get();
             } catch (StatusRuntimeException e) {
                 error = StatusErrors.ofFailure(e);
                 channels.discardUnlessReady(broker);
             }
+            retry.onFailure(error);
             if (!error.code().retriable()) {
-                throw error.exception();
+                throw retry.finalError(error).exception();
             }
             if (only.isEmpty()) {
                 putLast(broker);
             }
-            long pauseNanos = backoff.nextNanos(error);
-            if (clock.nanos() + pauseNanos - deadline >= 0) {
-                throw timedOut(method, error);
+            if (!retry.hasTimeToRetry(clock.nanos())) {
+                throw timedOut(method, retry.finalError(error));
             }
-            pause(pauseNanos);
+            pause(retry.waitNanos(clock.nanos()));
         }
     }
 

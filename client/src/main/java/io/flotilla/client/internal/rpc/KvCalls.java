@@ -3,9 +3,9 @@ package io.flotilla.client.internal.rpc;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.DescribeStoreRequest;
@@ -98,36 +98,37 @@ public final class KvCalls {
      * @param requests gives the request of each attempt; it must be safe to repeat
      */
     public <Q, R> R call(Method<Q, R> method, Supplier<Q> requests, long attemptNanos, long deadlineNanos) {
-        return call(method, requests, attemptNanos, deadlineNanos, false);
-    }
-
-    /** @param alreadyInDoubt whether an earlier call with the request may have been applied */
-    <Q, R> R call(
-            Method<Q, R> method, Supplier<Q> requests, long attemptNanos, long deadlineNanos, boolean alreadyInDoubt) {
-        Backoff backoff = backoffs.get();
-        boolean inDoubt = alreadyInDoubt;
-        while (true) {
-            Q request = requests.get();
-            FlotillaError error;
-            try {
-                return attempt(method, request, clock.nanos() + Math.min(attemptNanos, deadlineNanos - clock.nanos()));
-            } catch (FlotillaException e) {
-                error = e.error();
-            }
-            inDoubt |= error.outcome() == Outcome.UNKNOWN;
-            long pauseNanos = backoff.nextNanos(error);
-            if (!error.code().mayPass() || deadlineNanos - clock.nanos() <= pauseNanos || !pause(pauseNanos)) {
-                throw (inDoubt ? FlotillaError.unknown(error.code(), error.message()) : error).exception();
-            }
+        Q request = requests.get();
+        try {
+            return attempt(method, request, Math.min(attemptNanos, deadlineNanos - clock.nanos()));
+        } catch (FlotillaException e) {
+            return retry(e.error(), method, requests, attemptNanos, deadlineNanos);
         }
     }
 
+    /** Continues a call whose first attempt has failed. */
+    <Q, R> R retry(
+            FlotillaError first, Method<Q, R> method, Supplier<Q> requests, long attemptNanos, long deadlineNanos) {
+        var retry = new RetryState(backoffs.get(), deadlineNanos);
+        FlotillaError error = first;
+        retry.onFailure(error);
+        while (error.code().mayPass() && retry.hasTimeToRetry(clock.nanos()) && pause(retry.waitNanos(clock.nanos()))) {
+            Q request = requests.get();
+            try {
+                return attempt(method, request, Math.min(attemptNanos, retry.remainingNanos(clock.nanos())));
+            } catch (FlotillaException e) {
+                error = e.error();
+                retry.onFailure(error);
+            }
+        }
+        throw retry.finalError(error).exception();
+    }
+
     /** Makes one attempt. */
-    <Q, R> R attempt(Method<Q, R> method, Q request, long deadlineNanos) {
+    <Q, R> R attempt(Method<Q, R> method, Q request, long timeoutNanos) {
         int index = current.get();
         try {
-            CallOptions options =
-                    CallOptions.DEFAULT.withDeadlineAfter(deadlineNanos - clock.nanos(), TimeUnit.NANOSECONDS);
+            CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
             return ClientCalls.blockingUnaryCall(channels.to(broker(index)), method.descriptor(), options, request);
         } catch (StatusRuntimeException e) {
             throw onFailure(index, e).exception();

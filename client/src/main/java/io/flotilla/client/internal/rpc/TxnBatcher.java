@@ -3,7 +3,6 @@ package io.flotilla.client.internal.rpc;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.error.Outcome;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.TxnBatchRequest;
@@ -68,11 +67,7 @@ public final class TxnBatcher {
             return result.getResponse();
         }
         FlotillaError error = Errors.ofMessage(result.getError());
-        if (!error.code().mayPass()) {
-            throw error.exception();
-        }
-        return calls.call(
-                KvCalls.TXN, () -> request, KvCalls.ATTEMPT_NANOS, deadlineNanos, error.outcome() == Outcome.UNKNOWN);
+        return calls.retry(error, KvCalls.TXN, () -> request, KvCalls.ATTEMPT_NANOS, deadlineNanos);
     }
 
     /** Returns the result of the first transaction, which is the caller's. */
@@ -88,9 +83,7 @@ public final class TxnBatcher {
             var request = TxnBatchRequest.newBuilder();
             batch.forEach(pending -> request.addTransactions(pending.request()));
             TxnBatchResponse response = calls.attempt(
-                    KvCalls.TXN_BATCH,
-                    request.build(),
-                    clock.nanos() + Math.min(KvCalls.ATTEMPT_NANOS, deadlineNanos - clock.nanos()));
+                    KvCalls.TXN_BATCH, request.build(), Math.min(KvCalls.ATTEMPT_NANOS, deadlineNanos - clock.nanos()));
             results = response.getResultsList();
             calls.onLeader(response.getLeaderEndpoint());
         } catch (FlotillaException e) {

@@ -14,7 +14,6 @@ import io.flotilla.client.internal.transaction.TransactionTransport.NextEpoch;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.v1.LockToken;
@@ -336,7 +335,7 @@ public final class TransactionManager implements Sender.Transaction {
     /** Fails the pending operation and all later calls. */
     public synchronized void failFatally(FlotillaError error) {
         if (state != State.FATAL_ERROR) {
-            failure = state == State.COMMITTING && request != null && request.attemptsInDoubt > 0
+            failure = state == State.COMMITTING && request != null && request.mayBeApplied()
                     ? FlotillaError.unknown(error.code(), error.message() + "; the last transaction may have committed")
                     : FlotillaError.notApplied(error.code(), error.message());
             complete(State.FATAL_ERROR, failure);
@@ -359,16 +358,16 @@ public final class TransactionManager implements Sender.Transaction {
 
     /** InitTransactions or EndTransaction, which both return the next epoch. */
     private final class EpochRequest extends CoordinatorCall implements ResponseListener<NextEpoch> {
-        /** The attempts that are in flight or had an unknown outcome. */
-        private long attemptsInDoubt;
-
         EpochRequest() {
             super(coordinator, new Backoff(retries, ports.random()::nextDouble), NO_TIMEOUT_MS);
         }
 
+        boolean mayBeApplied() {
+            return retry.mayBeApplied();
+        }
+
         @Override
         protected void send(Endpoint broker, long timeoutMs) {
-            attemptsInDoubt++;
             if (state == State.INITIALIZING) {
                 ports.transport().init(broker, lock, timeoutMs, this);
             } else {
@@ -393,13 +392,8 @@ public final class TransactionManager implements Sender.Transaction {
         @Override
         public void failed(FlotillaError error) {
             synchronized (TransactionManager.this) {
-                attemptsInDoubt -= error.outcome() == Outcome.NOT_APPLIED ? 1 : 0;
-                if (error.code().mayPass()) {
-                    retry(error);
-                    coordinator.forgetIf(ports.fenced()); // the hint of a broker whose metadata lags
-                } else {
-                    end(error);
-                }
+                super.failed(error);
+                coordinator.forgetIf(ports.fenced()); // the hint of a broker whose metadata lags
             }
         }
 
@@ -451,13 +445,14 @@ public final class TransactionManager implements Sender.Transaction {
         @Override
         public void failed(FlotillaError error) {
             synchronized (TransactionManager.this) {
-                if (error.code().mayPass() && error.code().kind() != ErrorKind.NOT_FOUND) {
-                    retry(error);
-                    search.forgetIf(ports.fenced());
-                } else {
-                    end(error);
-                }
+                super.failed(error);
+                search.forgetIf(ports.fenced());
             }
+        }
+
+        @Override
+        protected boolean isRetriable(FlotillaError error) {
+            return error.code().mayPass() && error.code().kind() != ErrorKind.NOT_FOUND;
         }
 
         @Override

@@ -13,6 +13,7 @@ import io.flotilla.client.internal.group.GroupTransport.Committer;
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +97,7 @@ class OffsetCommitsTest {
         var ended = story.commit(0, 17);
         assertThat(brokers.commits).isEmpty();
         assertThat(code(ended)).isEqualTo(ErrorCode.UNKNOWN_MEMBER_ID);
+        assertThat(outcome(ended)).isEqualTo(Outcome.NOT_APPLIED);
     }
 
     @Test
@@ -117,6 +119,7 @@ class OffsetCommitsTest {
         brokers.lastCommit().listener().onResponse(rejected(ErrorCode.STALE_MEMBER_EPOCH));
         story.after(0);
         assertThat(code(late)).isEqualTo(ErrorCode.STALE_MEMBER_EPOCH);
+        assertThat(outcome(late)).isEqualTo(Outcome.NOT_APPLIED);
         assertThat(offset(brokers.lastCommit())).isEqualTo(2);
     }
 
@@ -136,6 +139,49 @@ class OffsetCommitsTest {
         var ended = story.commit(0, 1);
         story.alive(31_000);
         assertThat(code(ended)).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
+        assertThat(outcome(ended)).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void rejectionAfterALostResponseIsUnknown() {
+        var ended = commitInDoubt();
+        story.after(200);
+        brokers.lastCommit().listener().failed(refusal(ErrorCode.UNKNOWN_MEMBER_ID));
+        assertThat(outcome(ended)).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void rejectionOfAPartitionAfterALostResponseIsUnknown() {
+        var ended = commitInDoubt();
+        story.after(200);
+        brokers.lastCommit().listener().onResponse(rejected(ErrorCode.STALE_MEMBER_EPOCH));
+        assertThat(outcome(ended)).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void fencingAfterALostResponseIsUnknown() {
+        var ended = commitInDoubt();
+        brokers.lastStream().listener.rejected(refusal(ErrorCode.FENCED_MEMBER_EPOCH));
+        story.after(200);
+        assertThat(outcome(ended)).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void timeoutWithoutAnAttemptIsNotApplied() {
+        var ended = story.commit(OffsetCommits.NO_INCARNATION, 1);
+        story.after(31_000);
+        assertThat(outcome(ended)).isEqualTo(Outcome.NOT_APPLIED);
+    }
+
+    private List<Map<GroupPartition, FlotillaError>> commitInDoubt() {
+        story.holding(4, 0);
+        var ended = story.commit(0, 1);
+        brokers.lastCommit().listener().failed(FlotillaError.unknown(ErrorCode.NETWORK_EXCEPTION, "lost"));
+        return ended;
+    }
+
+    private static Outcome outcome(List<Map<GroupPartition, FlotillaError>> ended) {
+        return ended.get(0).values().iterator().next().outcome();
     }
 
     @Test

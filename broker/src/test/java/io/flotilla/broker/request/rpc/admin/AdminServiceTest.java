@@ -272,6 +272,29 @@ public class AdminServiceTest {
     }
 
     @Test
+    void rejectionAfterALostResponseIsUnknown() {
+        script.refusal = FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "lost");
+        ListenableFuture<CreateTopicsResponse> future = admin.createTopics(ORDERS);
+        loop.run();
+
+        script.refusal = FlotillaError.notApplied(ErrorCode.TOPIC_ALREADY_EXISTS, "exists");
+        loop.pass(1_000);
+
+        assertThat(failure(future)).isEqualTo(FlotillaError.unknown(ErrorCode.TOPIC_ALREADY_EXISTS, "exists"));
+    }
+
+    @Test
+    void retryWaitsAsLongAsTheControllerAsks() {
+        script.refusal = FlotillaError.notApplied(ErrorCode.OVERLOADED, "busy").withRetryAfterMs(1_000);
+        ListenableFuture<CreateTopicsResponse> future = admin.createTopics(ORDERS);
+
+        loop.pass(1_500);
+
+        assertThat(script.creations).hasSize(2);
+        assertThat(future.isDone()).isFalse();
+    }
+
+    @Test
     void theCallersOwnRequestIdIsKept() throws Exception {
         ByteString mine = ByteString.copyFrom(new byte[16]);
 
