@@ -9,7 +9,8 @@ import java.util.Map;
 
 /**
  * Orders a connection's partitions, least recently served first, for fetches that the broker's size limit cuts short.
- * Not every client rotates them, and a fixed rotation could cancel out a client's own. Used by one fetch at a time.
+ * Not every client rotates them, and a fixed rotation could cancel out a client's own. Used by one fetch at a time. A
+ * session's own order would not help a client without a session.
  */
 final class FetchRotation {
     private static final int PARTITIONS_MAX = 10_000;

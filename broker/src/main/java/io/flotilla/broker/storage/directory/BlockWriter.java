@@ -10,7 +10,8 @@ import java.nio.ByteBuffer;
 /**
  * Buffers the entries of a preallocated journal file, and writes them as whole blocks over space that has been written
  * before. An fsync then changes no file system metadata. Like the page cache, it rewrites the last partial block.
- * Thread-safe; the caller closes the file.
+ * Thread-safe; the caller closes the file. A write that fails on a full disk is safe to retry, because no fsync has
+ * failed.
  */
 final class BlockWriter {
     /** The file doubles in size, but grows by at most this much at a time. Each growth delays one commit. */

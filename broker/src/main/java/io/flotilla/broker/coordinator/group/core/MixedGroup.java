@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
  * Handles classic protocol requests for a group with server-side assignment, as in KIP-848's online migration. A
  * classic member counts as connected only during its JoinGroup, which reports its owned partitions and reconciles it
  * with its target. It is never the group's leader, and its generation is its member epoch. Created per decision.
+ * Rejecting either kind of member instead would stop a group during its rolling restart.
  */
 record MixedGroup(Group group, GroupContext context, EventTime now) {
     Decision<Optional<ClassicResponse>> join(ClassicJoin join) {

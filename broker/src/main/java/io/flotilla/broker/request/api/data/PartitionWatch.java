@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reports the first change of a partition after a {@link FetchApi#poll}: of its high watermark, its log start offset or
  * its leadership, which includes its deletion. It may also report a change that the poll has already seen. Polled and
- * cancelled by one thread at a time.
+ * cancelled by one thread at a time. It fires once, so an abandoned session costs each of its partitions one
+ * notification.
  */
 public final class PartitionWatch implements Consumer<CommittedLogPublisher> {
     private final Runnable onChange;
