@@ -9,6 +9,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -26,8 +27,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorShard.class);
     private static final long NEVER = Long.MAX_VALUE;
     private static final long MS = 1_000_000L;
-    private static final long BACKOFF_NANOS_MIN = 50 * MS;
-    private static final long BACKOFF_NANOS_MAX = 2_000 * MS;
+    private static final Backoff.Limits BACKOFF = new Backoff.Limits(50, 2_000);
     private static final long BACKOFF_RESET_NANOS = 10_000 * MS;
     private static final long PROGRESS_LOG_NANOS = 2_000 * MS;
 
@@ -54,7 +54,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     private @Nullable FlotillaError unwritable;
 
     private long reloadAtNanos = NEVER;
-    private long backoffNanos = BACKOFF_NANOS_MIN;
+    private final Backoff backoff = new Backoff(BACKOFF);
     private long loadStartNanos;
     private long lastFailedAppendNanos = Long.MIN_VALUE / 2;
     private boolean awaitsMinIsr;
@@ -271,7 +271,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         long nowNanos = clock.nanos();
         // A successful load does not reset the backoff, because appends may keep failing.
         if (nowNanos - lastFailedAppendNanos > BACKOFF_RESET_NANOS) {
-            backoffNanos = BACKOFF_NANOS_MIN;
+            backoff.reset();
         }
         lastFailedAppendNanos = nowNanos;
         unwritable = checkWritable();
@@ -282,8 +282,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
 
     private void unloadAndRetry() {
         unload(errors.loading());
-        reloadAtNanos = clock.nanos() + backoffNanos;
-        backoffNanos = Math.min(2 * backoffNanos, BACKOFF_NANOS_MAX);
+        reloadAtNanos = clock.nanos() + backoff.nextNanos();
         loop.keepTicking(this);
     }
 
