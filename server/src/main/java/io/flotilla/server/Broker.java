@@ -1,10 +1,10 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
+import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.coordinator.share.SharePartitionManager;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.membership.clock.PeerClockPoller;
-import io.flotilla.broker.membership.metadata.AppliedMetadata;
 import io.flotilla.broker.membership.metadata.FeedOutage;
 import io.flotilla.broker.membership.metadata.FollowerEvents;
 import io.flotilla.broker.membership.metadata.FollowerSettings;
@@ -19,6 +19,7 @@ import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.api.group.GroupApi;
+import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.broker.request.api.metadata.WatchManager;
 import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.request.api.transaction.TransactionApi;
@@ -29,7 +30,10 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.internal.v1.KvRequest;
+import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.server.config.NodeConfig;
 import io.grpc.ServerInterceptors;
@@ -40,6 +44,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,12 +59,11 @@ public final class Broker {
     final ReplicaEngine engine;
     final GroupEngine groups;
     final TransactionEngine transactions;
-    final KvEngine kv;
+    final KvCoordinatorService kv;
     final WatchManager watch;
     final MetadataFollower follower;
     final BrokerServices services;
     private final BrokerContext base;
-    private final AppliedMetadata applied;
     private final BrokerLifecycle lifecycle;
     private final PeerClockPoller peerClocks;
 
@@ -80,39 +84,37 @@ public final class Broker {
         this.base = base;
         NodeConfig config = base.config;
         StreamLimits rpc = StreamLimits.defaults();
-        this.transactions = new TransactionEngine(base, this::transactionService, this::transactionTopic);
+        this.transactions = new TransactionEngine(base);
         this.engine = new ReplicaEngine(base, logs, mover, rpc, transactions.client);
         this.groups = new GroupEngine(base, groupSettings, transactions.client);
-        this.kv = new KvEngine(base, this::kvTopic);
-        this.watch = new WatchManager(base.ports.metadataLoop(), this::controllerId, base.budget.limitBytes());
-        StaticConfigs statics = new StaticConfigs(config);
+        base.coordinators.addService(transactions.internal(groups.shards));
+        var store = base.coordinators.register(
+                InternalTopic.KV,
+                new InternalTopicCreator.Settings(1, config.kv().replicationFactor()),
+                ports -> new KvCoordinatorService(ports, config.kv().store(), base.security.authorizer()));
+        this.kv = store.coordinator;
+        var kvRouter =
+                store.serve(KvStoreServiceGrpc.getKvMethod(), KvRequest::getClusterId, KvCoordinatorService::handle);
+        this.watch = new WatchManager(base.ports.metadataLoop(), base.applied::controllerId, base.budget.limitBytes());
         var probe = base.peers.method(ProbeServiceGrpc.getWhoAreYouMethod());
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
-        this.applied = new AppliedMetadata(
-                base.ports.metadataLoop(),
-                List.of(
-                        engine.replicas(),
-                        groups.listener(),
-                        transactions.listener(),
-                        kv.store,
-                        base.image,
-                        base.calls,
-                        transactions.peerListener(),
-                        watch,
-                        base.incarnation,
-                        statics,
-                        groups.offsetsTopicGrower(),
-                        transactions.stateTopicGrower(),
-                        kv.topicGrower(),
-                        peerClocks),
-                statics.forBroker());
+        base.applied.addListeners(
+                engine.replicas(),
+                base.coordinators,
+                base.image,
+                base.calls,
+                transactions.peerListener(),
+                watch,
+                base.incarnation,
+                base.statics,
+                peerClocks);
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
         HealthReporter health =
                 new HealthReporter(probes, logs, () -> engine.fetcher().unreachableBrokers(sessionNanos));
         this.lifecycle = new BrokerLifecycle(
                 new BrokerLifecycle.Ports(
-                        base.ports.control(), base.clock, base.controller, engine.replicas(), applied, health),
+                        base.ports.control(), base.clock, base.controller, engine.replicas(), base.applied, health),
                 registration(base, logs),
                 LifecycleSettings.of(
                         config.replication().heartbeatIntervalMs(),
@@ -123,10 +125,11 @@ public final class Broker {
                 base.ports.metadataLoop(),
                 new GrpcMetadataFeed(base.channels, config.clusterId(), config.nodeId()),
                 FollowerSettings.of(base.voters),
-                applied,
+                base.applied,
                 new Feed(lifecycle, onFatal));
         base.security.follow(this::currentImage);
-        this.services = new BrokerServices(base, engine, groups, transactions, kv, applied, watch, rpc);
+        this.services = new BrokerServices(
+                base, engine, groups, transactions, new KvStoreClient(kvRouter, base.clock), watch, rpc);
     }
 
     /** Starts following the metadata and registers with the controller. The logs must be recovered. */
@@ -140,9 +143,7 @@ public final class Broker {
         follower.stop();
         peerClocks.stop();
         services.shares.partitions.stop();
-        groups.stop();
-        transactions.stop();
-        kv.stop();
+        base.coordinators.stop();
         return engine.stop();
     }
 
@@ -151,37 +152,15 @@ public final class Broker {
         engine.loops().forEach(PartitionLoop::close);
         base.channels.close();
         services.gatewayChannels.close();
-        transactions.close();
-        kv.close();
-        services.shares.close();
+        base.coordinators.close();
     }
 
     public List<PartitionLoop> partitionLoops() {
         return engine.loops();
     }
 
-    public PartitionLoop groupLoop() {
-        return groups.loop();
-    }
-
-    public PartitionLoop transactionLoop() {
-        return transactions.loop();
-    }
-
-    public PartitionLoop kvLoop() {
-        return kv.loop;
-    }
-
-    private InternalTopicCreator transactionTopic() {
-        return services.transactionTopic;
-    }
-
-    private InternalTopicCreator kvTopic() {
-        return services.kvTopic;
-    }
-
-    private ServerServiceDefinition transactionService() {
-        return transactions.internal(groups.shards, engine.admission());
+    public List<PartitionLoop> coordinatorLoops() {
+        return base.coordinators.loops();
     }
 
     /** For callers that are not gRPC services. */
@@ -208,7 +187,7 @@ public final class Broker {
 
     public List<ServerServiceDefinition> internalServices() {
         var gate = new CatchUpInterceptor(base.security::isCaughtUp);
-        return services.internal.stream()
+        return Stream.concat(services.internal.stream(), base.coordinators.services().stream())
                 .map(service -> ServerInterceptors.intercept(service, gate))
                 .toList();
     }
@@ -244,11 +223,7 @@ public final class Broker {
         return image().brokers()
                 .broker(base.config.nodeId())
                 .filter(own -> own.incarnation().equals(base.ports.incarnation()))
-                .map(own -> applied.image()); // updated first and read last, so it is at least as recent
-    }
-
-    private int controllerId() {
-        return applied.controllerId();
+                .map(own -> base.applied.image()); // updated first and read last, so it is at least as recent
     }
 
     private void onRejected(

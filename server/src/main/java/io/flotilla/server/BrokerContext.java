@@ -2,20 +2,27 @@ package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.membership.clock.BrokerClock;
+import io.flotilla.broker.membership.metadata.AppliedMetadata;
 import io.flotilla.broker.membership.metadata.KnownVoters;
 import io.flotilla.broker.membership.registration.ActiveController;
 import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.broker.membership.registration.ProducerIds;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
+import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.replication.verification.ScrubVerifier;
+import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.metrics.BrokerTraffic;
 import io.flotilla.server.security.NodeSecurity;
+import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import java.util.function.Supplier;
 
 /** The state and clients that the components of a broker share. */
 public final class BrokerContext {
@@ -37,6 +44,12 @@ public final class BrokerContext {
     final GrpcPeerClient peers;
     final ProducerIds producerIds;
     final ScrubVerifier comparator;
+    final ReplicaAdmission admission = new ReplicaAdmission(image, incarnation::epoch);
+    final GrpcControllerForwarder forwarder;
+    final StaticConfigs statics;
+    final AppliedMetadata applied;
+    final RevisionWaiter revisions;
+    final CoordinatorHost coordinators;
 
     public BrokerContext(NodeConfig config, BrokerPorts ports, NodeSecurity security) {
         this.security = security;
@@ -56,6 +69,19 @@ public final class BrokerContext {
         this.peers = new GrpcPeerClient(channels, image, clock);
         this.producerIds = new ProducerIds(ports.control(), controller, incarnation::epoch);
         this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
+        this.forwarder = new GrpcControllerForwarder(ports.control(), clock, controller);
+        this.statics = new StaticConfigs(config);
+        this.applied = new AppliedMetadata(ports.metadataLoop(), List.of(), statics.forBroker());
+        this.revisions = new RevisionWaiter(applied, ports.metadataLoop(), clock);
+        this.coordinators = new CoordinatorHost(this);
+    }
+
+    /** @param own the services that calls to this broker reach, in process */
+    GrpcChannels newChannels(Supplier<List<ServerServiceDefinition>> own) {
+        Endpoint self = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
+        return new GrpcChannels(endpoint -> endpoint.equals(self)
+                ? ports.loopback().apply(own.get())
+                : ports.channels().apply(endpoint));
     }
 
     public BrokerClock clock() {

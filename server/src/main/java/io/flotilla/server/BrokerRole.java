@@ -155,10 +155,10 @@ final class BrokerRole implements AutoCloseable {
         for (PartitionLoop loop : broker.partitionLoops()) {
             loop.start(directories.workers(), threads.single("partition-timer"));
         }
-        broker.groupLoop().start(new Workers(threads.pool("group-coordinator")), threads.single("group-timer"));
-        broker.transactionLoop()
-                .start(new Workers(threads.pool("transaction-coordinator")), threads.single("transaction-timer"));
-        broker.kvLoop().start(new Workers(threads.pool("kv-store")), threads.single("kv-timer"));
+        Executor pool = threads.pool("coordinator");
+        var timer = threads.single("coordinator-timer");
+        // An executor for each loop, or a worker would defer another loop's iteration until its own task returns.
+        broker.coordinatorLoops().forEach(loop -> loop.startWithSharedTimer(new Workers(pool::execute), timer));
         directories
                 .mover()
                 .scheduleWithFixedDelay(
@@ -234,7 +234,7 @@ final class BrokerRole implements AutoCloseable {
                         services.shares.admin,
                         services.metadata,
                         services.isolation),
-                services.revisions,
+                base.revisions,
                 base.budget,
                 base.ports.messages(),
                 base.security.clients(listener),
@@ -290,7 +290,7 @@ final class BrokerRole implements AutoCloseable {
                 broker.groups.metrics(),
                 broker.transactions.metrics(),
                 broker.services.shares.metrics(),
-                new KvMetrics(broker.kv.store),
+                new KvMetrics(broker.kv),
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
     }
 

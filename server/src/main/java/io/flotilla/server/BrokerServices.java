@@ -1,10 +1,6 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.membership.metadata.AppliedMetadata;
 import io.flotilla.broker.peer.GrpcChannels;
-import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
-import io.flotilla.broker.request.api.InternalTopicCreator;
-import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
 import io.flotilla.broker.request.api.data.ControllerRevision;
@@ -16,6 +12,7 @@ import io.flotilla.broker.request.api.data.RackAwareReplicaSelector;
 import io.flotilla.broker.request.api.data.RequestEvents;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.api.group.GroupApi;
+import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.broker.request.api.metadata.WatchManager;
@@ -64,7 +61,6 @@ final class BrokerServices {
     final KafkaTransactionApi kafkaTransactions;
     final TransactionAdminApi transactionAdmin;
     final TopicResolver topics;
-    final RevisionWaiter revisions;
     final ProducerIdSource ids;
     final DataPath clientPath;
     final PublishApi publish;
@@ -73,8 +69,6 @@ final class BrokerServices {
     final ShareEngine shares;
     final QueueApi queues;
     final QueueAdminApi queueAdmin;
-    final InternalTopicCreator kvTopic;
-    final InternalTopicCreator transactionTopic;
     final KvApi kv;
     final List<ServerServiceDefinition> client;
     final List<ServerServiceDefinition> internal;
@@ -87,23 +81,20 @@ final class BrokerServices {
             ReplicaEngine engine,
             GroupEngine coordinator,
             TransactionEngine transactionEngine,
-            KvEngine kvEngine,
-            AppliedMetadata applied,
+            KvStoreClient kvStore,
             WatchManager watch,
             StreamLimits rpc) {
-        var controller = new GrpcControllerForwarder(base.ports.control(), base.clock, base.controller);
         this.ids = base.producerIds::next;
-        this.revisions = new RevisionWaiter(applied, base.ports.metadataLoop(), base.clock);
-        var lookups = new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(controller, base.clock));
-        this.metadata = new MetadataApi(applied, revisions, watch, controller, base.security.authorizer());
-        InternalTopicCreator offsetsTopic = coordinator.topicCreator(controller, revisions);
-        this.groups = coordinator.api(offsetsTopic);
-        this.transactionTopic = transactionEngine.topicCreator(controller, revisions);
+        var lookups =
+                new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(base.forwarder, base.clock));
+        this.metadata =
+                new MetadataApi(base.applied, base.revisions, watch, base.forwarder, base.security.authorizer());
+        this.groups = coordinator.api();
         this.isolation = isolationDetector(base);
         this.transactions =
-                new TransactionApi(transactionEngine.router, kvEngine.router, isolation, base.security.authorizer());
+                new TransactionApi(transactionEngine.router, kvStore, isolation, base.security.authorizer());
         this.transactionAdmin = transactionEngine.adminApi();
-        this.kafkaTransactions = transactionEngine.kafkaApi(offsetsTopic);
+        this.kafkaTransactions = transactionEngine.kafkaApi(coordinator.hosted.topicCreator);
 
         var forwardedLogs = new LogService(
                         path(base, lookups, rpc, INTERNAL, base.traffic.ofClients()), ids, base.ports.messages())
@@ -111,37 +102,32 @@ final class BrokerServices {
         var forwardedGroups = GroupsService.definition(groups, INTERNAL, base.clock);
         Endpoint self =
                 Objects.requireNonNull(base.config.listeners().advertised().get(INTERNAL));
-        this.gatewayChannels = channels(base, self, List.of(forwardedLogs, forwardedGroups));
+        this.gatewayChannels = base.newChannels(() -> List.of(forwardedLogs, forwardedGroups));
         this.topics = new TopicResolver(
-                applied::image, lookups.controllerRevision(), revisions::await, base.security.authorizer());
-        GatewayContext gateway = gateway(base, self, applied, coordinator);
+                base.applied::image, lookups.controllerRevision(), base.revisions::await, base.security.authorizer());
+        GatewayContext gateway = gateway(base, self, coordinator);
         this.publish = new PublishApi(gateway);
         this.transact = new TransactApi(gateway, transactions);
         this.consume = new ConsumeApi(gateway);
-        this.shares = new ShareEngine(base, coordinator, offsetsTopic, publish);
-        this.admin = adminApi(base, controller);
+        this.shares = new ShareEngine(base, coordinator, publish);
+        this.admin = adminApi(base);
         this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
 
         this.queueAdmin = new QueueAdminApi(gateway, admin, shares.admin, queues, publish);
-        this.kvTopic = kvEngine.topicCreator(controller, revisions);
-        this.kv = new KvApi(gateway, kvEngine.router, base.security.authorizer());
+        this.kv = new KvApi(gateway, kvStore, base.security.authorizer());
         this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
         this.client = clientServices(base);
         this.internal = List.of(
                 replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
-                coordinator.internal(engine.admission()),
-                transactionEngine.internal(coordinator.shards, engine.admission()),
-                shares.internal(engine.admission()),
-                KvServices.forPeers(kvEngine.store, engine.admission()::checkCluster, base.clock),
                 new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock()).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
     }
 
-    private AdminApi adminApi(BrokerContext base, GrpcControllerForwarder controller) {
+    private AdminApi adminApi(BrokerContext base) {
         return new AdminApi(
-                controller,
-                revisions,
+                base.forwarder,
+                base.revisions,
                 base.peers,
                 base.image,
                 configs(base.config),
@@ -151,28 +137,20 @@ final class BrokerServices {
                 shares::toCoordinator);
     }
 
-    /** @param own the services that calls to this broker reach, in process */
-    private static GrpcChannels channels(BrokerContext base, Endpoint self, List<ServerServiceDefinition> own) {
-        return new GrpcChannels(endpoint -> endpoint.equals(self)
-                ? base.ports.loopback().apply(own)
-                : base.ports.channels().apply(endpoint));
-    }
-
     private static IsolationDetector isolationDetector(BrokerContext base) {
         long sessionNanos =
                 TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
         return new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
     }
 
-    private GatewayContext gateway(
-            BrokerContext base, Endpoint self, AppliedMetadata applied, GroupEngine coordinator) {
+    private GatewayContext gateway(BrokerContext base, Endpoint self, GroupEngine coordinator) {
         return new GatewayContext(
                 self,
-                applied::image, // not base.image, which is updated separately and can lag behind this one
+                base.applied::image, // not base.image, which is updated separately and can lag behind this one
                 () -> base.incarnation.controllerHeardAtNanos() < base.clock.nanos() - 2 * isolation.sessionNanos(),
                 topics,
                 ids,
-                new GrpcTransports(self, gatewayChannels, metadata, base.image, coordinator.offsetsPartitions),
+                new GrpcTransports(self, gatewayChannels, metadata, base.image, coordinator.hosted.locator),
                 base.ports.gatewayLoops(),
                 base.budget,
                 base.clock,
@@ -201,7 +179,7 @@ final class BrokerServices {
                 base.image,
                 base.ports.readers().newQueue());
         return new ReplicationService(
-                        path, engine.admission(), engine.streams(), logDirs, base.comparator, base.traffic::totals)
+                        path, base.admission, engine.streams(), logDirs, base.comparator, base.traffic::totals)
                 .definition();
     }
 

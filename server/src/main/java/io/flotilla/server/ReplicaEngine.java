@@ -23,7 +23,6 @@ import io.flotilla.broker.replication.replica.ReplicaManager;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.rpc.replication.GrpcFailureProbe;
-import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.broker.request.rpc.replication.ReplicaStreams;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.server.config.NodeConfig;
@@ -39,7 +38,6 @@ final class ReplicaEngine {
 
     private final List<PartitionLoop> loops = new ArrayList<>();
     private final LogManager logs;
-    private final ReplicaAdmission admission;
     private final ReplicaStreams streams;
     private final ReplicaFetcher fetcher;
     private final FollowerThrottle throttle;
@@ -52,9 +50,8 @@ final class ReplicaEngine {
             BrokerContext base, LogManager logs, Executor mover, StreamLimits rpc, TransactionClient transactions) {
         this.logs = logs;
         this.registry = base.registry;
-        this.admission = new ReplicaAdmission(base.image, base.incarnation::epoch);
         this.streams = new ReplicaStreams(
-                admission,
+                base.admission,
                 new GrpcFailureProbe(
                         base.ports.channels(), base.image, base.ports.control(), GrpcFailureProbe.TIMEOUT_MS),
                 base.ports.control(),
@@ -126,10 +123,6 @@ final class ReplicaEngine {
                 defaults.retryBackoffNanos(),
                 defaults.diskFullBackoffNanos(),
                 defaults.logEndQueryNanosMax());
-    }
-
-    ReplicaAdmission admission() {
-        return admission;
     }
 
     ReplicaStreams streams() {

@@ -5,15 +5,11 @@ import io.flotilla.broker.coordinator.share.RetentionPoller;
 import io.flotilla.broker.coordinator.share.SharePartitionManager;
 import io.flotilla.broker.coordinator.share.SharePorts;
 import io.flotilla.broker.coordinator.share.ShareQuota;
-import io.flotilla.broker.peer.GrpcChannels;
-import io.flotilla.broker.peer.GrpcPeerClient;
-import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.group.PartitionLagClient;
 import io.flotilla.broker.request.api.share.KafkaShareApi;
 import io.flotilla.broker.request.api.share.PeerShareHandler;
 import io.flotilla.broker.request.api.share.ShareAdminApi;
 import io.flotilla.broker.request.network.MemoryPool;
-import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.broker.request.rpc.share.ShareServices;
 import io.flotilla.gateway.publish.DeadLetterPublisher;
 import io.flotilla.gateway.publish.PublishApi;
@@ -21,7 +17,6 @@ import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.flotilla.server.metrics.MetricGroup;
-import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.CompletableFuture;
 
 /** The share partitions that this broker leads, and the router with which it reaches those of other brokers. */
@@ -34,20 +29,11 @@ final class ShareEngine {
     final KafkaShareApi kafka;
     final ShareAdminApi admin;
 
-    private final BrokerContext base;
     private final PeerShareHandler handler;
 
-    /** Separate from the broker's other channels, so that state writes do not wait behind replicated batches. */
-    private final GrpcChannels channels;
-
-    ShareEngine(BrokerContext base, GroupEngine groups, InternalTopicCreator offsetsTopic, PublishApi publish) {
-        this.base = base;
+    ShareEngine(BrokerContext base, GroupEngine groups, PublishApi publish) {
         this.quota = new ShareQuota(base.config.groups().quota().shareBytesMax());
-        this.channels = new GrpcChannels(base.ports.channels());
-        var method = new GrpcPeerClient(channels, base.image, base.clock)
-                .method(ShareServiceGrpc.getShareMethod())
-                .withLocal(base.config.nodeId(), this::handle, base.ports.lookups());
-        this.router = new Router<>(groups.offsetsPartitions, offsetsTopic::ensureExists, base.calls, method);
+        this.router = groups.hosted.router(ShareServiceGrpc.getShareMethod(), this::handle);
         this.partitions = new SharePartitionManager(
                 new SharePorts(
                         base.config.nodeId(),
@@ -66,6 +52,7 @@ final class ShareEngine {
                 partitions,
                 base.ports.readers(),
                 new MemoryPool(base.budget.limitBytes() / 16, base.budget::addPooled));
+        base.coordinators.addService(ShareServices.forPeers(handler, base.admission::checkCluster, base.clock));
         this.admin = new ShareAdminApi(
                 base.config.nodeId(),
                 router,
@@ -81,11 +68,6 @@ final class ShareEngine {
         return handler.handle(request);
     }
 
-    /** The service that other brokers call. */
-    ServerServiceDefinition internal(ReplicaAdmission admission) {
-        return ShareServices.forPeers(handler, admission::checkCluster, base.clock);
-    }
-
     MetricGroup metrics() {
         return readings -> {
             readings.gauge(
@@ -93,9 +75,5 @@ final class ShareEngine {
             readings.gauge(
                     "share_partitions_limit_bytes", "The value of share.partitions.max.bytes.", quota.limitBytes());
         };
-    }
-
-    void close() {
-        channels.close();
     }
 }

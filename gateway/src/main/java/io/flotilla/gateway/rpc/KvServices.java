@@ -1,15 +1,11 @@
 package io.flotilla.gateway.rpc;
 
-import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.kv.KvApi;
-import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
-import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import io.flotilla.proto.v1.KvServiceGrpc;
 import io.grpc.ServerServiceDefinition;
-import java.util.function.Consumer;
 
 /** Serves the key-value store over gRPC. */
 public final class KvServices {
@@ -34,21 +30,5 @@ public final class KvServices {
                         .unary(KvServiceGrpc.getUnlockMethod(), kv::unlock)
                         .unary(KvServiceGrpc.getDescribeStoreMethod(), (request, caller) -> kv.describe(caller))
                         .build();
-    }
-
-    /**
-     * For the internal listener only.
-     *
-     * @param checkCluster throws a FlotillaException for the id of another cluster
-     */
-    public static ServerServiceDefinition forPeers(
-            KvCoordinatorService store, Consumer<String> checkCluster, Clock clock) {
-        return new ServiceBuilder(
-                        KvStoreServiceGrpc.getServiceDescriptor(), BrokerRegistration.INTERNAL_LISTENER, clock)
-                .cancellable(KvStoreServiceGrpc.getKvMethod(), (request, caller) -> {
-                    checkCluster.accept(request.getClusterId());
-                    return store.handle(request);
-                })
-                .build();
     }
 }

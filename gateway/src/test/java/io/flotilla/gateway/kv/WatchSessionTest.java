@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.routing.Router;
@@ -21,6 +20,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
@@ -113,7 +113,7 @@ class WatchSessionTest {
                 .withRevision(1);
         return new KvStoreClient(
                 new Router<>(
-                        new CoordinatorLocator(KvCoordinatorService.TOPIC, () -> image, (broker, listener) -> ""),
+                        new CoordinatorLocator(InternalTopic.KV, () -> image, (broker, listener) -> ""),
                         () -> CompletableFuture.completedFuture(image),
                         new InFlightCalls(() -> image),
                         (broker, request, timeoutMs) -> respond(request)),

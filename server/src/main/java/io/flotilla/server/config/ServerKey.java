@@ -395,7 +395,7 @@ public enum ServerKey {
             "num.partition.loops",
             "0",
             ValueCheck.between(0, 1024),
-            "number of partition event loops; 0 means one per core"),
+            "number of partition event loops, and of each coordinator's (at most 8); 0 means one per core"),
     NUM_RECOVERY_THREADS_PER_DATA_DIR(
             "num.recovery.threads.per.data.dir",
             "4",

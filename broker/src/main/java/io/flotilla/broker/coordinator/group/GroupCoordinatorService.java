@@ -20,6 +20,7 @@ import io.flotilla.broker.coordinator.group.core.request.NamedPartitions;
 import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
 import io.flotilla.broker.coordinator.group.core.request.OffsetResult;
 import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
+import io.flotilla.broker.coordinator.runtime.Coordinator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.share.core.ShareDecision;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
@@ -27,8 +28,6 @@ import io.flotilla.broker.coordinator.transaction.core.Enlistment;
 import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.broker.storage.directory.SpaceUse;
@@ -48,7 +47,7 @@ import java.util.function.Consumer;
  * Coordinates the groups of the offsets partitions that this broker leads, on a {@link CoordinatorRuntime}. Any thread
  * may call it; callbacks and streams are called on their shard's loop, or on the caller's thread if its queue is full.
  */
-public final class GroupCoordinatorService implements MetadataListener {
+public final class GroupCoordinatorService implements Coordinator {
 
     private static final long RETRY_AFTER_MS = 50;
 
@@ -84,13 +83,8 @@ public final class GroupCoordinatorService implements MetadataListener {
     }
 
     @Override
-    public void onChange(MetadataChange change) {
-        runtime.onChange(change);
-    }
-
-    /** See {@link CoordinatorRuntime#stop}. */
-    public void stop(Runnable onStopped) {
-        runtime.stop(onStopped);
+    public CoordinatorRuntime<?> runtime() {
+        return runtime;
     }
 
     // ---- member streams ------------------------------------------------------------------------------------------

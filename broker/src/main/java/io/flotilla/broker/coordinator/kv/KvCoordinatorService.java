@@ -4,11 +4,10 @@ import io.flotilla.broker.coordinator.kv.core.KeyRange;
 import io.flotilla.broker.coordinator.kv.core.Keys;
 import io.flotilla.broker.coordinator.kv.core.KvCaller;
 import io.flotilla.broker.coordinator.kv.core.KvSettings;
+import io.flotilla.broker.coordinator.runtime.Coordinator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.storage.directory.SpaceUse;
@@ -17,7 +16,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.FeatureRange;
-import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.KvRequest;
@@ -36,8 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Serves the key-value store while this broker leads its partition. The broker that forwards a request has validated
  * and authorized it; this one only filters listings and watches, and authorizes renewals. Thread-safe; never blocks.
  */
-public final class KvCoordinatorService implements MetadataListener {
-    public static final InternalTopic TOPIC = InternalTopic.KV;
+public final class KvCoordinatorService implements Coordinator {
 
     private final CoordinatorRuntime.Ports ports;
     private final CoordinatorRuntime<KvStateMachine> runtime;
@@ -69,13 +66,8 @@ public final class KvCoordinatorService implements MetadataListener {
     }
 
     @Override
-    public void onChange(MetadataChange change) {
-        runtime.onChange(change);
-    }
-
-    /** See {@link CoordinatorRuntime#stop}. */
-    public void stop(Runnable onStopped) {
-        runtime.stop(onStopped);
+    public CoordinatorRuntime<?> runtime() {
+        return runtime;
     }
 
     /** Empty unless this broker has loaded the store. */

@@ -50,9 +50,6 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
     /** @param loops run the shards and tick their timers; each runtime should have its own */
     public record Ports(
             int brokerId, List<PartitionLoop> loops, Clock clock, ShardLog.Factory logs, CoordinatorLocator locator) {
-        public Ports(int brokerId, PartitionLoop loop, Clock clock, ShardLog.Factory logs, CoordinatorLocator locator) {
-            this(brokerId, List.of(loop), clock, logs, locator);
-        }
 
         /**
          * The loop of a partition's shards, in every epoch. Uses Fibonacci hashing, because one of n brokers leads
@@ -122,19 +119,17 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
         return leaderships;
     }
 
-    /** Unloads all shards, then runs {@code onStopped} on each loop. Call it before the partitions stop. */
-    public void stop(Runnable onStopped) {
+    /** Unloads all shards, on their loops. Call it before the partitions stop. */
+    public void stop() {
         FlotillaError reason = FlotillaError.notApplied(
                         ErrorCode.COORDINATOR_NOT_AVAILABLE, "this broker is shutting down")
                 .withRetryAfterMs(RETRY_AFTER_MS);
-        ports.loops()
-                .forEach(loop -> loop.execute(() -> {
-                    forEachShard(loop, (partition, shard) -> {
-                        shards.remove(partition);
-                        shard.stop(reason);
-                    });
-                    onStopped.run();
-                }));
+        for (PartitionLoop loop : ports.loops()) {
+            loop.execute(() -> forEachShard(loop, (partition, shard) -> {
+                shards.remove(partition);
+                shard.stop(reason);
+            }));
+        }
     }
 
     /** Runs an operation on the key's shard; see {@link CoordinatorShard#submit}. */

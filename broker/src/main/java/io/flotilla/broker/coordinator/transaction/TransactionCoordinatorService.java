@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.transaction;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.runtime.Coordinator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
@@ -16,7 +17,6 @@ import io.flotilla.broker.coordinator.transaction.core.TransactionSettings;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -36,7 +36,7 @@ import java.util.function.Supplier;
  * Coordinates the transactional ids of the __transaction_state partitions that this broker leads, on a
  * {@link CoordinatorRuntime}. Checks no ACLs. Any thread may call it; callbacks run on any thread.
  */
-public final class TransactionCoordinatorService implements MetadataListener {
+public final class TransactionCoordinatorService implements Coordinator {
 
     private static final long ID_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -72,9 +72,9 @@ public final class TransactionCoordinatorService implements MetadataListener {
         runtime.onChange(change);
     }
 
-    /** See {@link CoordinatorRuntime#stop}. */
-    public void stop(Runnable onStopped) {
-        runtime.stop(onStopped);
+    @Override
+    public CoordinatorRuntime<?> runtime() {
+        return runtime;
     }
 
     /** See {@link TransactionCore#init}. Waits for the markers of a transaction that it aborts. */

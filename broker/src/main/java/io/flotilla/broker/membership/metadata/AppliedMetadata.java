@@ -29,7 +29,12 @@ public final class AppliedMetadata {
     public AppliedMetadata(ControlLoop loop, List<MetadataListener> listeners, BrokerConfigsImage localConfigs) {
         this.image = MetadataImage.EMPTY.withBrokerConfigs(localConfigs);
         this.loop = loop;
-        this.listeners = List.copyOf(listeners);
+        this.listeners = new ArrayList<>(listeners);
+    }
+
+    /** For listeners that are built after this object. Call it before the metadata follower starts. */
+    public void addListeners(MetadataListener... more) {
+        listeners.addAll(List.of(more));
     }
 
     /** The latest image; empty, at revision 0, before the first snapshot. */

@@ -11,6 +11,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 
@@ -35,7 +36,7 @@ public final class RuntimeFixture {
 
     public CoordinatorRuntime.Ports ports() {
         var locator = new CoordinatorLocator(topic, () -> image, (broker, listener) -> "client" + broker + ":9092");
-        return new CoordinatorRuntime.Ports(1, loop, clock, (partition, epoch) -> log, locator);
+        return new CoordinatorRuntime.Ports(1, List.of(loop), clock, (partition, epoch) -> log, locator);
     }
 
     public RuntimeFixture listen(MetadataListener coordinator) {

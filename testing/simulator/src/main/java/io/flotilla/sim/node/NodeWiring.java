@@ -170,11 +170,7 @@ public final class NodeWiring {
                 reason -> node.exit(this, reason));
         broker = made;
         made.partitionLoops().forEach(loop -> loops.add(new LoopDriver(process, loop, () -> changed = true)));
-        if (env.settings().groupPartitions() > 0) {
-            loops.add(new LoopDriver(process, made.groupLoop(), () -> {}));
-        }
-        loops.add(new LoopDriver(process, made.transactionLoop(), () -> {}));
-        loops.add(new LoopDriver(process, made.kvLoop(), () -> {}));
+        made.coordinatorLoops().forEach(loop -> loops.add(new LoopDriver(process, loop, () -> {})));
         List<ServerServiceDefinition> internal = new ArrayList<>(made.internalServices());
         if (env.settings().voters().contains(node.id())) {
             ControllerWiring voter = new ControllerWiring(env, process, random);

@@ -64,7 +64,7 @@ class GroupLagCollectorTest {
     private final CoordinatorLocator places = new CoordinatorLocator(
             InternalTopic.OFFSETS, this::image, (broker, listener) -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
-            new CoordinatorRuntime.Ports(1, shardLoop, loop, (partition, epoch) -> log, places),
+            new CoordinatorRuntime.Ports(1, List.of(shardLoop), loop, (partition, epoch) -> log, places),
             GroupSettings.defaults(),
             List.of(new UniformAssignor()),
             GroupQuota.unlimited(),

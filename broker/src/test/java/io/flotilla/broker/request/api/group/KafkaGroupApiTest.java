@@ -34,7 +34,7 @@ class KafkaGroupApiTest {
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
             new CoordinatorRuntime.Ports(
                     1,
-                    new PartitionLoop(LoopSettings.defaults(), loop),
+                    List.of(new PartitionLoop(LoopSettings.defaults(), loop)),
                     loop,
                     (partition, epoch) -> new ScriptedLog(),
                     new CoordinatorLocator(InternalTopic.OFFSETS, () -> MetadataImage.EMPTY, (broker, listener) -> "")),

@@ -43,7 +43,7 @@ class JoinStreamTest {
                     new GroupCoordinatorService(
                             new CoordinatorRuntime.Ports(
                                     1,
-                                    new PartitionLoop(LoopSettings.defaults(), clock),
+                                    List.of(new PartitionLoop(LoopSettings.defaults(), clock)),
                                     clock,
                                     (partition, epoch) -> new ScriptedLog(),
                                     new CoordinatorLocator(
