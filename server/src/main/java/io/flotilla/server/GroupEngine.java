@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.group.core.assignor.RangeAssignor;
 import io.flotilla.broker.coordinator.group.core.assignor.UniformAssignor;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.group.GroupAdminClient;
@@ -32,7 +33,8 @@ final class GroupEngine {
         this.base = base;
         Groups.Offsets offsets = base.config.groups().offsets();
         Groups.Quota limits = base.config.groups().quota();
-        this.quota = GroupQuota.of(limits.groupsMax(), limits.memberBytesMax(), limits.offsetBytesMax());
+        this.quota = GroupQuota.of(
+                limits.groupsMax(), limits.memberBytesMax(), limits.offsetBytesMax(), CoordinatorRuntime::newCounter);
         this.hosted = base.coordinators.register(
                 InternalTopic.OFFSETS,
                 new InternalTopicCreator.Settings(offsets.partitions(), offsets.replicationFactor()),

@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.transaction.MarkerSender;
 import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
 import io.flotilla.broker.coordinator.transaction.core.TransactionQuota;
@@ -42,7 +43,7 @@ final class TransactionEngine {
         this.base = base;
         Transactions config = base.config.transactions();
         this.peers = base.coordinators.newPeerClient();
-        this.quota = new TransactionQuota(config.bytesMax());
+        this.quota = new TransactionQuota(config.bytesMax(), CoordinatorRuntime.newCounter());
         var groups = new CoordinatorLocator(InternalTopic.OFFSETS, base.image, base.image);
         // Markers create no topic: a group joins a transaction only after its topic exists.
         var markers = new Router<>(

@@ -11,6 +11,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.record.QuotaCounter;
 import io.flotilla.model.time.Clock;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -75,6 +77,11 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
         this.topic = ports.locator().internalTopic();
         this.stateMachines = stateMachines;
         this.metadataFilter = metadataFilter;
+    }
+
+    /** A counter that shards on different loops can share. */
+    public static QuotaCounter newCounter() {
+        return new AtomicLong()::addAndGet;
     }
 
     @Override

@@ -34,7 +34,7 @@ class ShardLoopsTest {
             Cluster.threeBrokers(),
             Cluster.topic(InternalTopic.OFFSETS.name(), TOPIC_ID, Cluster.led(1, 0, 0), Cluster.led(1, 0, 0)));
     private final CoordinatorRuntime.Ports ports = ports(2);
-    private final GroupQuota quota = GroupQuota.unlimited();
+    private final GroupQuota quota = GroupQuota.of(1, 1, 1, CoordinatorRuntime::newCounter);
     private final GroupCoordinatorService groups =
             new GroupCoordinatorService(ports, GroupSettings.defaults(), List.of(new UniformAssignor()), quota, null);
 

@@ -2,26 +2,34 @@ package io.flotilla.broker.coordinator.group.core;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.QuotaCounter;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * Bounds the heap used by all groups that one broker coordinates. Only growth is rejected: state loaded from the log is
  * counted even if it exceeds a limit. Members and offsets have separate limits, so that stored offsets never keep a
- * consumer from rejoining. Thread-safe. A check reserves nothing, so simultaneous requests can exceed a limit by one
- * request per loop.
+ * consumer from rejoining. Thread-safe if its counters are. A check reserves nothing, so simultaneous requests can
+ * exceed a limit by one request per loop.
  */
 public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetBytes) {
-    /** An unused quota with these limits. */
+    /** An unused quota for one thread. */
     public static GroupQuota of(long groupsMax, long memberBytesMax, long offsetBytesMax) {
+        return of(groupsMax, memberBytesMax, offsetBytesMax, QuotaCounter::singleThreaded);
+    }
+
+    public static GroupQuota of(
+            long groupsMax, long memberBytesMax, long offsetBytesMax, Supplier<QuotaCounter> counters) {
         return new GroupQuota(
-                new Resource("group.coordinator.max.groups", groupsMax, "groups", "delete unused groups"),
+                new Resource(counters, "group.coordinator.max.groups", groupsMax, "groups", "delete unused groups"),
                 new Resource(
+                        counters,
                         "group.coordinator.members.max.bytes",
                         memberBytesMax,
                         "bytes of members and assignments",
                         "stop unused consumers, subscribe to fewer topics"),
                 new Resource(
+                        counters,
                         "group.coordinator.offsets.max.bytes",
                         offsetBytesMax,
                         "bytes of committed offsets",
@@ -38,11 +46,14 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
         private final long limit;
         private final String unit;
         private final String remedy;
-        private final AtomicLong used = new AtomicLong();
-        private final AtomicLong rejections = new AtomicLong();
-        private final AtomicLong overflows = new AtomicLong();
+        private final QuotaCounter used;
+        private final QuotaCounter rejections;
+        private final QuotaCounter overflows;
 
-        private Resource(String key, long limit, String unit, String remedy) {
+        private Resource(Supplier<QuotaCounter> counters, String key, long limit, String unit, String remedy) {
+            this.used = counters.get();
+            this.rejections = counters.get();
+            this.overflows = counters.get();
             this.key = key;
             this.limit = limit;
             this.unit = unit;
@@ -69,12 +80,12 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
 
         void onLoad() {
             if (used() > limit) {
-                overflows.incrementAndGet();
+                overflows.add(1);
             }
         }
 
         public void add(long amount) {
-            used.addAndGet(amount);
+            used.add(amount);
         }
 
         public Optional<FlotillaError> check(long growth) {
@@ -82,7 +93,7 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
             if (growth <= 0 || total <= limit) {
                 return Optional.empty();
             }
-            rejections.incrementAndGet();
+            rejections.add(1);
             return Optional.of(FlotillaError.notApplied(
                     ErrorCode.POLICY_VIOLATION,
                     "the coordinator would hold " + total + " " + unit + ", over " + key + "=" + limit + "; " + remedy

@@ -2,12 +2,12 @@ package io.flotilla.broker.coordinator.transaction.core;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import java.util.concurrent.atomic.AtomicLong;
+import io.flotilla.model.record.QuotaCounter;
 
 /**
  * Bounds the heap of the transactional ids that one broker coordinates. New ids are rejected at the limit. Existing ids
- * may add participants up to twice the limit, so that abandoned ids do not stop running producers. Thread-safe. A check
- * reserves nothing, so simultaneous requests can exceed the limit by one request per loop.
+ * may add participants up to twice the limit, so that abandoned ids do not stop running producers. Thread-safe if its
+ * counter is. A check reserves nothing, so simultaneous requests can exceed the limit by one request per loop.
  */
 public final class TransactionQuota {
     /** An id's state with its index entries, without its characters and participants; rounded up. */
@@ -17,10 +17,11 @@ public final class TransactionQuota {
     private static final int PARTICIPANT_BYTES = 128;
 
     private final long limitBytes;
-    private final AtomicLong usedBytes = new AtomicLong();
+    private final QuotaCounter usedBytes;
 
     /** @param limitBytes transaction.coordinator.max.bytes */
-    public TransactionQuota(long limitBytes) {
+    public TransactionQuota(long limitBytes, QuotaCounter usedBytes) {
+        this.usedBytes = usedBytes;
         this.limitBytes = limitBytes;
     }
 
@@ -33,7 +34,7 @@ public final class TransactionQuota {
     }
 
     void add(long bytes) {
-        usedBytes.addAndGet(bytes);
+        usedBytes.add(bytes);
     }
 
     boolean admitsId(String id) {

@@ -11,6 +11,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.record.QuotaCounter;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,7 +32,7 @@ class TransactionCoreTest {
 
     private final List<CoordinatorRecord> log = new ArrayList<>();
     private final Map<String, EndedTransaction> markers = new TreeMap<>();
-    private final TransactionQuota quota = new TransactionQuota(2_000_000);
+    private final TransactionQuota quota = new TransactionQuota(2_000_000, QuotaCounter.singleThreaded());
     private TransactionCore core = new TransactionCore(SETTINGS, quota);
     private long nowMs = DAY_MS;
     private long spareId = 100;
@@ -325,7 +326,7 @@ class TransactionCoreTest {
 
     @Test
     void tickThatExpiresLongIdsWritesABoundedBatch() {
-        core = new TransactionCore(SETTINGS, new TransactionQuota(Integer.MAX_VALUE));
+        core = new TransactionCore(SETTINGS, new TransactionQuota(Integer.MAX_VALUE, QuotaCounter.singleThreaded()));
         for (int i = 0; i < 300; i++) {
             core.init("x".repeat(30_000) + i, TIMEOUT_MS, ProducerIdAndEpoch.NONE, spareId++, now());
         }
