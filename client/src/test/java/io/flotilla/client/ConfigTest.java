@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.internal.batch.Acks;
+import io.flotilla.client.internal.routing.Backoff;
 import io.flotilla.client.internal.transaction.TransactionSettings;
 import io.flotilla.model.id.Endpoint;
 import java.util.Arrays;
@@ -38,6 +39,13 @@ class ConfigTest {
             config.put(settings[i], settings[i + 1]);
         }
         return config;
+    }
+
+    @Test
+    void invalidBackoffIsRejectedBeforeAClientUsesIt() {
+        assertThatThrownBy(() -> new Backoff.Limits(200, 20))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessage("invalid backoff: initial 200 ms, maximum 20 ms");
     }
 
     @Test

@@ -5,5 +5,9 @@ public final class Backoff {
     private Backoff() {}
 
     /** The initial and maximum delay. */
-    public record Limits(long firstMs, long longestMs) {}
+    public record Limits(long firstMs, long longestMs) {
+        public Limits {
+            var unused = new io.flotilla.model.retry.Backoff.Limits(firstMs, longestMs); // validates them
+        }
+    }
 }
