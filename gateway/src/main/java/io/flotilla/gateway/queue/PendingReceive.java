@@ -14,6 +14,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
@@ -62,8 +63,7 @@ final class PendingReceive {
     /** The same, if only some of its partitions fail. */
     private static final long PARTIAL_RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-    private static final long BACKOFF_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final long BACKOFF_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final Backoff.Limits BACKOFF = new Backoff.Limits(50, 1_000);
 
     /** The next leader is asked if one has not responded for this long. */
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -103,7 +103,7 @@ final class PendingReceive {
     private int waitGeneration;
 
     private ControlLoop.Timer waitTimer = ControlLoop.Timer.NONE;
-    private long backoffNanos = BACKOFF_NANOS_MIN;
+    private final Backoff backoff = new Backoff(BACKOFF);
     private int rotation;
 
     private record Target(int broker, Collection<SharePartitionId> partitions) {
@@ -385,8 +385,8 @@ final class PendingReceive {
         if (error == null) {
             waitTimer = loop.after(leftNanos, () -> run(this::tryNext));
         } else {
-            waitTimer = loop.after(Math.min(backoffNanos, leftNanos), () -> run(() -> startRound(OptionalInt.empty())));
-            backoffNanos = Math.min(2 * backoffNanos, BACKOFF_NANOS_MAX);
+            waitTimer = loop.after(
+                    Math.min(backoff.nextNanos(), leftNanos), () -> run(() -> startRound(OptionalInt.empty())));
         }
     }
 

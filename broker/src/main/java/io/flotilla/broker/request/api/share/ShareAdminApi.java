@@ -182,8 +182,8 @@ public record ShareAdminApi(
             return CompletableFuture.completedFuture(false);
         }
         return send(self, describeRequest(group)).handle((found, failure) -> {
-            if (failure != null && error(failure).code() != ErrorCode.GROUP_ID_NOT_FOUND) {
-                throw error(failure).exception();
+            if (failure != null && StatusErrors.ofFailure(failure).code() != ErrorCode.GROUP_ID_NOT_FOUND) {
+                throw StatusErrors.ofFailure(failure).exception();
             }
             return failure == null;
         });
@@ -358,10 +358,6 @@ public record ShareAdminApi(
         if (error.isPresent()) {
             throw error.get().exception();
         }
-    }
-
-    private static FlotillaError error(Throwable failure) {
-        return StatusErrors.ofFailure(failure);
     }
 
     private static ShareRequest.Builder describeRequest(String group) {
