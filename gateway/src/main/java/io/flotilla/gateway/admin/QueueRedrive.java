@@ -1,5 +1,6 @@
 package io.flotilla.gateway.admin;
 
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.request.network.MemoryPool;
@@ -14,6 +15,7 @@ import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.AcquireRecords;
 import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResponse;
 import io.flotilla.proto.v1.ConsumedRecord;
@@ -154,7 +156,7 @@ final class QueueRedrive {
         return granted;
     }
 
-    private CompletableFuture<List<ReceivedRecord>> lock(PartitionId id) {
+    CompletableFuture<List<ReceivedRecord>> lock(PartitionId id) {
         var request = ShareRequest.newBuilder()
                 .setGroup(letters.name())
                 .setAcquire(AcquireRecords.newBuilder()
@@ -165,8 +167,24 @@ final class QueueRedrive {
                         .setWaitMs(WAIT_MS));
         return call.shares()
                 .router()
+                .with(this::acquire)
                 .toLeader(id, request.build())
                 .thenComposeAsync(locked -> onLocked(id, locked.getAcquired()), call.loop());
+    }
+
+    /** A move fails the result but does not cancel the call: the new leader may have loaded the old one's locks. */
+    private CompletableFuture<ShareResponse> acquire(int leader, ShareRequest request, long timeoutMs) {
+        CompletableFuture<ShareResponse> sent = call.shares().router().method().call(leader, request, timeoutMs);
+        var awaited = new CompletableFuture<ShareResponse>();
+        var unused = sent.whenComplete((locked, failure) -> {
+            if (failure != null) {
+                awaited.completeExceptionally(failure);
+            } else if (!awaited.complete(locked)) {
+                var unusedUndo =
+                        undo(Lists.transform(locked.getAcquired().getRecordsList(), ReceivedRecord::getReceipt));
+            }
+        });
+        return awaited;
     }
 
     /** Fails unless it has letters to move. */
