@@ -8,6 +8,8 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
+import io.grpc.Context;
+import io.grpc.Status;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
@@ -15,23 +17,16 @@ import java.util.function.ToLongFunction;
 /**
  * Collects digests of the committed range that all replicas of a partition hold. If the ranges of the first round
  * differ, a second round digests their intersection. Thread-safe.
+ *
+ * @param request no round starts once it is cancelled
  */
-final class DigestCollector {
-    private final GrpcPeerClient peers;
+record DigestCollector(GrpcPeerClient peers, Context request) {
 
     /** If the replica could not be read, its digest holds the error. */
     record BrokerDigest(int brokerId, DigestReplicaResponse digest) {
         BrokerDigest withMore(boolean more) {
             return new BrokerDigest(brokerId, digest.toBuilder().setMore(more).build());
         }
-    }
-
-    DigestCollector(GrpcPeerClient peers) {
-        this.peers = peers;
-    }
-
-    GrpcPeerClient peers() {
-        return peers;
     }
 
     /**
@@ -89,6 +84,9 @@ final class DigestCollector {
 
     private CompletableFuture<List<BrokerDigest>> round(
             List<Integer> brokers, DigestReplicaRequest params, long timeoutMs) {
+        if (request.isCancelled()) {
+            return CompletableFuture.failedFuture(Status.CANCELLED.asException());
+        }
         return CompletableFutures.allAsList(brokers.stream()
                 .map(broker -> peers.method(ReplicationServiceGrpc.getDigestReplicaMethod())
                         .call(broker, params, timeoutMs)

@@ -17,6 +17,7 @@ import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.ReplicaDigest;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
+import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,20 +27,12 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Handles VerifyReplicas: collects each replica's digest of their common committed range. Thread-safe. */
-public final class ReplicaVerifier {
+public record ReplicaVerifier(
+        GrpcPeerClient peers,
+        Supplier<MetadataImage> image,
+        Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
     private static final long LOG_START = -1;
     private static final long HIGH_WATERMARK = -1;
-
-    private final ComparableDigests digests;
-    private final Supplier<MetadataImage> image;
-
-    public ReplicaVerifier(
-            GrpcPeerClient peers,
-            Supplier<MetadataImage> image,
-            Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
-        this.digests = new ComparableDigests(new DigestCollector(peers), shareCoordinator);
-        this.image = image;
-    }
 
     /** Fails if the topic or a partition does not exist. If a replica cannot be read, its digest holds the error. */
     public CompletionStage<VerifyReplicasResponse> compare(VerifyReplicasRequest request, CallContext caller) {
@@ -51,6 +44,7 @@ public final class ReplicaVerifier {
         List<Integer> partitions = request.getPartitionsCount() > 0
                 ? request.getPartitionsList()
                 : IntStream.range(0, topic.partitions().size()).boxed().toList();
+        var digests = new ComparableDigests(new DigestCollector(peers, Context.current()), shareCoordinator);
         List<CompletableFuture<List<ReplicaDigest>>> comparisons = new ArrayList<>();
         for (int number : partitions) {
             PartitionState state = topic.partition(number).orElse(null);

@@ -48,6 +48,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -95,6 +96,7 @@ class ReplicaVerifierTest {
 
         boolean more;
         FlotillaError error;
+        Executor disk = Runnable::run;
 
         Replica(long start, long end) {
             this.start = start;
@@ -104,6 +106,10 @@ class ReplicaVerifierTest {
         @Override
         public void digestReplica(DigestReplicaRequest request, StreamObserver<DigestReplicaResponse> response) {
             requested.add(request);
+            disk.execute(() -> respond(request, response));
+        }
+
+        private void respond(DigestReplicaRequest request, StreamObserver<DigestReplicaResponse> response) {
             if (error != null) {
                 response.onError(StatusErrors.toStatus(error));
                 return;
@@ -160,6 +166,18 @@ class ReplicaVerifierTest {
         assertThat(response.getDigestsList())
                 .extracting(digest -> digest.getSha256().toStringUtf8())
                 .containsExactly("5..80same", "5..80same", "5..80corrupt");
+    }
+
+    @Test
+    void cancelledRequestStartsNoFurtherRound() {
+        replicas(new Replica(5, 90), new Replica(0, 80), new Replica(0, 90));
+        var responses = new ArrayDeque<Runnable>();
+        replicas.get(1).disk = responses::add;
+
+        verify(0).cancel(true);
+        responses.remove().run();
+
+        assertThat(replicas.get(2).requested).hasSize(1);
     }
 
     @Test

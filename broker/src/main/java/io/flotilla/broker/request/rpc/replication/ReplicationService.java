@@ -160,10 +160,7 @@ public final class ReplicationService {
                         : ReplicaDigester.of(range, request.getBytesMax())));
     }
 
-    /**
-     * Responds at once and compares on another thread: this thread's gRPC context ends with the call, which would
-     * cancel the requests to the other replicas.
-     */
+    /** Responds at once, and compares on another thread. */
     private CompletionStage<CompareReplicaResponse> compareReplica(CompareReplicaRequest request) {
         PartitionId id = new PartitionId(Ids.topic(request.getTopicId()), request.getPartition());
         logDirs.disk().execute(() -> copies.compareAgain(id, request.getStartOffset(), request.getEndOffset()));
