@@ -65,12 +65,12 @@ final class GroupEngine {
 
     /** Collects the lag of the groups that this broker coordinates. */
     GroupLagCollector lags() {
-        return new GroupLagCollector(shards, new PartitionLagClient(base.peers, base.image));
+        return new GroupLagCollector(shards, new PartitionLagClient(base.peers, base.calls));
     }
 
     ShareLagCollector shareLags() {
         return new ShareLagCollector(
-                shards, new PartitionLagClient(base.peers, base.image), base.image, base.security.authorizer());
+                shards, new PartitionLagClient(base.peers, base.calls), base.image, base.security.authorizer());
     }
 
     GroupApi api() {

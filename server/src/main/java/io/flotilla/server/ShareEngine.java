@@ -56,7 +56,7 @@ final class ShareEngine {
         this.admin = new ShareAdminApi(
                 base.config.nodeId(),
                 router,
-                new PartitionLagClient(base.peers, base.image),
+                new PartitionLagClient(base.peers, base.calls),
                 base.security.authorizer());
     }
 

@@ -45,7 +45,7 @@ public final class GroupAdminClient {
     public GroupAdminClient(Router<CoordinateRequest, CoordinateResponse> router, GrpcPeerClient peers) {
         this.router = router;
         this.peers = peers;
-        this.lags = new PartitionLagClient(peers, router::image);
+        this.lags = new PartitionLagClient(peers, router.calls());
     }
 
     CompletableFuture<ListGroupsResponse> list(ListGroupsRequest request, CallContext caller) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.group;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.request.api.data.OffsetsApi;
 import io.flotilla.model.id.PartitionId;
@@ -19,19 +20,17 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /** Requests lag from partition leaders, with up to 10,000 offsets per request. Thread-safe. */
 public final class PartitionLagClient {
     private static final long TIMEOUT_MS = 3_000;
 
     private final GrpcPeerClient peers;
-    private final Supplier<MetadataImage> image;
+    private final InFlightCalls inFlight;
 
-    /** @param image the applied metadata */
-    public PartitionLagClient(GrpcPeerClient peers, Supplier<MetadataImage> image) {
+    public PartitionLagClient(GrpcPeerClient peers, InFlightCalls inFlight) {
         this.peers = peers;
-        this.image = image;
+        this.inFlight = inFlight;
     }
 
     /** A partition, and the offset of the next record to read from it. */
@@ -45,7 +44,7 @@ public final class PartitionLagClient {
 
     /** Whether the partition exists, with or without a leader. */
     boolean partitionExists(PartitionOffset offset) {
-        return image.get().topics().partition(offset.partition()).isPresent();
+        return peers.image().get().topics().partition(offset.partition()).isPresent();
     }
 
     /** Like {@link #measure}, with the results as the API reports them. */
@@ -63,9 +62,9 @@ public final class PartitionLagClient {
         });
     }
 
-    /** Never fails: partitions without a responsive leader are omitted. */
+    /** Never fails: partitions without a responsive leader are omitted. Asks again if a leader moves. */
     public CompletableFuture<Map<PartitionOffset, LagResult>> measure(Collection<PartitionOffset> offsets) {
-        MetadataImage now = image.get();
+        MetadataImage now = peers.image().get();
         Map<Integer, List<PartitionOffset>> byLeader = new TreeMap<>();
         for (PartitionOffset offset : new TreeSet<>(offsets)) {
             now.topics()
@@ -78,9 +77,15 @@ public final class PartitionLagClient {
         byLeader.forEach((leader, all) -> {
             for (int from = 0; from < all.size(); from += OffsetsApi.QUERIES_MAX) {
                 List<PartitionOffset> some = all.subList(from, Math.min(all.size(), from + OffsetsApi.QUERIES_MAX));
-                calls.add(send(leader, some)
+                var target = new InFlightCalls.Target(
+                        leader,
+                        some.stream().map(PartitionOffset::partition).distinct().toList());
+                calls.add(inFlight.failOnMove(target, send(leader, some))
                         .thenApply(response -> lags(some, response.getResultsList()))
-                        .exceptionally(failure -> Map.of()));
+                        .exceptionallyCompose(
+                                failure -> target.hasMoved(peers.image().get())
+                                        ? measure(some)
+                                        : CompletableFuture.completedFuture(Map.of())));
             }
         });
         return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)).thenApply(done -> {

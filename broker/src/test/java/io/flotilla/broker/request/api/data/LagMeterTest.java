@@ -2,6 +2,7 @@ package io.flotilla.broker.request.api.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
@@ -48,7 +49,8 @@ class LagMeterTest {
     @BeforeEach
     void fourBatches() throws Exception {
         cluster = new TwoBrokers(directory, Durability.REPLICATED);
-        lags = new PartitionLagClient(new GrpcPeerClient(channels, cluster::image, clock), cluster::image);
+        lags = new PartitionLagClient(
+                new GrpcPeerClient(channels, cluster::image, clock), new InFlightCalls(cluster::image));
         BrokerNode leader = cluster.node(1);
         CompletableFuture<Long> logEnd = new CompletableFuture<>();
         leader.loop.execute(() -> {

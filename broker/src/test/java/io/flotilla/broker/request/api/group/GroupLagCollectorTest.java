@@ -69,7 +69,11 @@ class GroupLagCollectorTest {
             List.of(new UniformAssignor()),
             GroupQuota.unlimited(),
             new RecordingTransactionClient());
-    private final MetadataStage stage = new MetadataStage(loop, shards, change -> image.set(0, change.after()));
+    private final InFlightCalls calls = new InFlightCalls(this::image);
+    private final MetadataStage stage = new MetadataStage(loop, shards, change -> {
+        image.set(0, change.after());
+        calls.onChange(change);
+    });
     private final Leaders leaders = new Leaders();
     private final InProcessBroker internal = new InProcessBroker(
             leaders.bindService(),
@@ -77,17 +81,21 @@ class GroupLagCollectorTest {
     private final GrpcChannels channels = new GrpcChannels(endpoint ->
             InProcessChannelBuilder.forName(internal.name()).directExecutor().build());
     private final GroupLagCollector lags = new GroupLagCollector(
-            shards, new PartitionLagClient(new GrpcPeerClient(channels, this::image, loop), this::image));
+            shards, new PartitionLagClient(new GrpcPeerClient(channels, this::image, loop), calls));
 
     /**
      * All logs end at 10. The oldest unread record of partition n is n + 1 seconds old. Partition 2 returns an error.
      */
     private static final class Leaders extends ReplicationServiceGrpc.ReplicationServiceImplBase {
         private final List<Integer> requested = new ArrayList<>();
+        private boolean frozen;
 
         @Override
         public void measureLag(MeasureLagRequest request, StreamObserver<MeasureLagResponse> reply) {
             requested.add(request.getQueriesCount());
+            if (frozen) {
+                return;
+            }
             reply.onNext(MeasureLagResponse.newBuilder()
                     .addAllResults(request.getQueriesList().stream()
                             .map(Leaders::result)
@@ -177,6 +185,21 @@ class GroupLagCollectorTest {
     }
 
     @Test
+    void asksTheNewLeadersOnceFrozenOnesAreReplaced() {
+        leaders.frozen = true;
+        var measured = lags.measure();
+        settle();
+        leaders.frozen = false;
+
+        stage.show(Cluster.change(
+                image(),
+                Cluster.orders(
+                        Cluster.led(3, 1, 1), Cluster.led(3, 1, 1), Cluster.led(3, 1, 1), Cluster.led(-1, 0, 0))));
+
+        assertThat(await(measured)).contains(new GroupLag("shipping", "orders", 0, 0, 0));
+    }
+
+    @Test
     void brokerThatCoordinatesNoGroupSendsNoLagRequests() {
         stage.show(Cluster.change(
                 stage.applied().image(),
@@ -192,7 +215,7 @@ class GroupLagCollectorTest {
                 new Router<>(
                         places,
                         CompletableFuture::new,
-                        new InFlightCalls(this::image),
+                        calls,
                         peers.method(CoordinationServiceGrpc.getCoordinateMethod())),
                 peers);
         DescribeGroupsRequest request =
