@@ -105,7 +105,7 @@ public final class AdminApi {
             Authorizer authorizer,
             Function<String, CompletableFuture<Set<String>>> shareTopics,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
-        this.deadLetters = new DeadLetterConfigs(authorizer, image, shareTopics);
+        this.deadLetters = new DeadLetterConfigs(authorizer, clock, image, shareTopics);
         this.retainingGroups = new RetainingGroupChecks(authorizer, image);
         this.operations = new AdminOperations(controller, revisions, peers, image, configs, clock, shareCoordinator);
         this.authorizer = authorizer;

@@ -14,6 +14,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
@@ -38,6 +39,7 @@ import java.util.stream.Collectors;
  */
 record DeadLetterConfigs(
         Authorizer authorizer,
+        Clock clock,
         Supplier<MetadataImage> image,
         Function<String, CompletableFuture<Set<String>>> shareTopics) {
     private static final int CONCURRENT_LOOKUPS_MAX = 100;
@@ -61,13 +63,22 @@ record DeadLetterConfigs(
         List<CompletableFuture<Map.Entry<String, Optional<Set<String>>>>> lookups = new ArrayList<>();
         for (String group : groups) {
             int previous = lookups.size() - CONCURRENT_LOOKUPS_MAX;
-            lookups.add(previous < 0 ? lookUp(group) : lookups.get(previous).thenCompose(done -> lookUp(group)));
+            lookups.add(
+                    previous < 0
+                            ? lookUp(group, caller)
+                            : lookups.get(previous).thenCompose(done -> lookUp(group, caller)));
         }
         return CompletableFutures.allAsList(lookups)
                 .thenApply(found -> found.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
     }
 
-    private CompletableFuture<Map.Entry<String, Optional<Set<String>>>> lookUp(String group) {
+    private CompletableFuture<Map.Entry<String, Optional<Set<String>>>> lookUp(String group, CallContext caller) {
+        if (caller.expired(clock.nanos())) { // fails the request, because unknown topics would pass some checks
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.REQUEST_TIMED_OUT,
+                            "the deadline passed before group '" + group + "' was checked; send fewer groups")
+                    .exception());
+        }
         return shareTopics
                 .apply(group)
                 .thenApply(Optional::of)

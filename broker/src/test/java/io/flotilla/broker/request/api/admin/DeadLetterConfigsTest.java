@@ -2,6 +2,7 @@ package io.flotilla.broker.request.api.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.request.security.DeadLetterPolicy;
 import io.flotilla.model.call.CallContext;
@@ -22,6 +23,7 @@ import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigResourceType;
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +44,7 @@ class DeadLetterConfigsTest {
             new Authorizer.Settings(true, Set.of("User:admin"), false),
             () -> Optional.of(image),
             Authorizer.DISABLED.audit());
+    private final SimulatedLoop clock = new SimulatedLoop();
     private DeadLetterConfigs configs = configs(authorizer);
 
     DeadLetterConfigsTest() {
@@ -106,15 +109,14 @@ class DeadLetterConfigsTest {
     private void failLookups(ErrorCode code) {
         configs = new DeadLetterConfigs(
                 authorizer,
+                clock,
                 () -> image,
                 group -> CompletableFuture.failedFuture(
                         FlotillaError.notApplied(code, "").exception()));
     }
 
-    @Test
-    void everyGroupOfALargeRequestIsCheckedWithBoundedLookups() {
-        var lookups = new ArrayDeque<CompletableFuture<Set<String>>>();
-        configs = new DeadLetterConfigs(authorizer, () -> image, group -> {
+    private AlterConfigsRequest.Builder largeRequest(Deque<CompletableFuture<Set<String>>> lookups) {
+        configs = new DeadLetterConfigs(authorizer, clock, () -> image, group -> {
             lookups.add(new CompletableFuture<>());
             return lookups.getLast();
         });
@@ -129,6 +131,26 @@ class DeadLetterConfigsTest {
                     .setName("g" + i);
             alteration.addChangesBuilder().setKey(TOPIC_NAME).setValue("failed");
         }
+        return request;
+    }
+
+    @Test
+    void requestFailsWithoutFurtherLookupsAfterItsDeadline() {
+        var lookups = new ArrayDeque<CompletableFuture<Set<String>>>();
+        var request = largeRequest(lookups);
+        var sources = configs.sources(request.build(), caller("alice").until(clock.nanos() + 1));
+
+        clock.pass(1);
+        List.copyOf(lookups).forEach(lookup -> lookup.complete(Set.of("jobs")));
+
+        assertThat(lookups).hasSize(100);
+        assertThat(sources).isCompletedExceptionally();
+    }
+
+    @Test
+    void everyGroupOfALargeRequestIsCheckedWithBoundedLookups() {
+        var lookups = new ArrayDeque<CompletableFuture<Set<String>>>();
+        var request = largeRequest(lookups);
         var sources = configs.sources(request.build(), caller("alice"));
         while (!sources.isDone()) {
             assertThat(lookups).hasSizeBetween(1, 100);
@@ -191,7 +213,8 @@ class DeadLetterConfigsTest {
     }
 
     private DeadLetterConfigs configs(Authorizer acls) {
-        return new DeadLetterConfigs(acls, () -> image, group -> CompletableFuture.completedFuture(Set.of("jobs")));
+        return new DeadLetterConfigs(
+                acls, clock, () -> image, group -> CompletableFuture.completedFuture(Set.of("jobs")));
     }
 
     private static CallContext caller(String user) {
