@@ -29,6 +29,9 @@ final class QueueCommit {
     /** Whether the application blocks until it ends. */
     boolean awaited;
 
+    /** The longest retry delay in the last response. */
+    long retryAfterMs;
+
     private static final class Entry {
         final QueueRecord record;
         final AcknowledgeType type;
@@ -121,6 +124,7 @@ final class QueueCommit {
 
     /** Returns whether every acknowledgement now has an outcome. */
     boolean onConfirmed(List<AcknowledgeResult> results) {
+        retryAfterMs = 0;
         for (int i = 0; i < results.size(); i++) {
             Entry entry = inFlight.get(i);
             FlotillaError error =
@@ -129,6 +133,8 @@ final class QueueCommit {
                 entry.outcome = new AcknowledgeOutcome(entry.record, entry.type, Optional.empty());
             } else if (!isTransient(error)) {
                 entry.fail(error, 1);
+            } else {
+                retryAfterMs = Math.max(retryAfterMs, error.retryAfterMs());
             }
         }
         return entries.stream().allMatch(entry -> entry.outcome != null);

@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -178,7 +179,8 @@ final class QueueConsumerCore implements ClientLoop.Body {
             retries.reset();
             commit.complete();
         } else if (commit != null) {
-            resendNanos = clock.nanos() + retries.nextNanos();
+            long delayNanos = Math.max(retries.nextNanos(), TimeUnit.MILLISECONDS.toNanos(commit.retryAfterMs));
+            resendNanos = Math.max(resendNanos, clock.nanos() + delayNanos);
             unsent.add(commit);
         }
     }

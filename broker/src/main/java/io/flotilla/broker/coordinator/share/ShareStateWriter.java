@@ -125,7 +125,7 @@ final class ShareStateWriter {
 
     private void onFailure(FlotillaError error) {
         if (error.code().mayPass() && context.ports.clock().nanos() - startedNanos < TIMEOUT_NANOS) {
-            context.loop.after(backoff.nextNanos(), this::send);
+            context.loop.after(backoff.nextNanos(error), this::send);
         } else {
             onFenced.accept(ShareErrors.unloaded(error.message()));
         }

@@ -22,6 +22,7 @@ import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.broker.storage.TransactionalBatches;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -81,6 +82,22 @@ class LeaderQueueTest {
         assertThat(accepted).isNotDone();
 
         commit.complete(null);
+        assertThat(settled(accepted)).isCompletedWithValue(Optional.empty());
+    }
+
+    @Test
+    void failedWriteIsResentAfterTheCoordinatorsRetryDelay() {
+        produce();
+        Acquisition lock = locked(receive());
+        commit = CompletableFuture.failedFuture(FlotillaError.notApplied(ErrorCode.OVERLOADED, "busy")
+                .withRetryAfterMs(500)
+                .exception());
+        var accepted = acknowledge(lock, LockAction.ACCEPT);
+        commit = CompletableFuture.completedFuture(null);
+
+        loop.pass(499);
+        assertThat(settled(accepted)).isNotDone();
+        loop.pass(1);
         assertThat(settled(accepted)).isCompletedWithValue(Optional.empty());
     }
 
