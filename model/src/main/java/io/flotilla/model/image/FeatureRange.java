@@ -1,5 +1,9 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import java.util.Optional;
+
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
@@ -92,6 +96,21 @@ public record FeatureRange(int min, int max) {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");
         }
+    }
+
+    /**
+     * The error if the cluster's level is too low. Level 0 passes: without metadata, a request fails later as
+     * retriable.
+     *
+     * @param subject starts the message, as in "transactions need"
+     */
+    public static Optional<FlotillaError> check(String subject, int needed, int level) {
+        return level == 0 || level >= needed
+                ? Optional.empty()
+                : Optional.of(FlotillaError.notApplied(
+                        ErrorCode.UNSUPPORTED_VERSION,
+                        subject + " feature level " + needed + ", the cluster is at " + level
+                                + "; upgrade all nodes, then run flotilla features upgrade"));
     }
 
     public boolean contains(int level) {

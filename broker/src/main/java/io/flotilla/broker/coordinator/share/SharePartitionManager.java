@@ -115,13 +115,10 @@ public final class SharePartitionManager {
 
     /** Completes once the purge is durable. Fails with a FlotillaException. */
     public CompletableFuture<PurgedRecords> purge(String group, PurgeRecords request) {
-        int level = ports.image().get().featureLevel();
-        if (level > 0 && level < FeatureRange.QUEUES) {
-            return CompletableFuture.failedFuture(FlotillaError.notApplied(
-                            ErrorCode.UNSUPPORTED_VERSION,
-                            "a purge needs feature level " + FeatureRange.QUEUES + ", the cluster is at " + level
-                                    + "; upgrade all nodes, then raise the level")
-                    .exception());
+        Optional<FlotillaError> error = FeatureRange.check(
+                "a purge needs", FeatureRange.QUEUES, ports.image().get().featureLevel());
+        if (error.isPresent()) {
+            return CompletableFuture.failedFuture(error.get().exception());
         }
         long end = request.hasEndOffset() ? request.getEndOffset() : Long.MAX_VALUE;
         return submit(

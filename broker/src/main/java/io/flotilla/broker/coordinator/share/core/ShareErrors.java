@@ -19,12 +19,7 @@ public final class ShareErrors {
     private ShareErrors() {}
 
     public static Optional<FlotillaError> checkFeatureLevel(int level) {
-        return level == 0 || level >= FeatureRange.SHARE_GROUPS // 0: no metadata yet, which fails later as retriable
-                ? Optional.empty()
-                : Optional.of(FlotillaError.notApplied(
-                        ErrorCode.UNSUPPORTED_VERSION,
-                        "share groups need feature level " + FeatureRange.SHARE_GROUPS + ", the cluster is at " + level
-                                + "; upgrade all nodes, then raise the level"));
+        return FeatureRange.check("share groups need", FeatureRange.SHARE_GROUPS, level);
     }
 
     static FlotillaError notLocked(long offset, String cause) {

@@ -34,12 +34,7 @@ public final class TransactionErrors {
     }
 
     public static Optional<FlotillaError> checkFeatureLevel(int level) {
-        return level == 0 || level >= FeatureRange.TRANSACTIONS // 0: no metadata yet, which fails later as retriable
-                ? Optional.empty()
-                : Optional.of(FlotillaError.notApplied(
-                        ErrorCode.UNSUPPORTED_VERSION,
-                        "transactions need feature level " + FeatureRange.TRANSACTIONS + ", the cluster is at " + level
-                                + "; upgrade all nodes, then raise the level"));
+        return FeatureRange.check("transactions need", FeatureRange.TRANSACTIONS, level);
     }
 
     /** The error unless the request comes from the id's current producer, in an epoch that can be fenced. */

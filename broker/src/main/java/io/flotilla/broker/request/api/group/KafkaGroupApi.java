@@ -15,7 +15,6 @@ import io.flotilla.broker.coordinator.group.core.request.Assignment;
 import io.flotilla.broker.coordinator.group.core.request.ConsumerHeartbeat;
 import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
 import java.util.List;
@@ -48,13 +47,10 @@ public final class KafkaGroupApi {
 
     /** Completes when the group's next generation begins, which may take its rebalance timeout. */
     public CompletableFuture<ClassicResponse> join(String group, ClassicJoin join, CallContext caller) {
-        int level = featureLevel.getAsInt();
-        if (level > 0 && level < FeatureRange.CLASSIC_GROUPS) { // without metadata, it coordinates nothing
-            return CompletableFuture.failedFuture(FlotillaError.notApplied(
-                            ErrorCode.UNSUPPORTED_VERSION,
-                            "classic groups need feature level " + FeatureRange.CLASSIC_GROUPS + ", the cluster is at "
-                                    + level + "; upgrade all nodes, then raise the level")
-                    .exception());
+        Optional<FlotillaError> error =
+                FeatureRange.check("classic groups need", FeatureRange.CLASSIC_GROUPS, featureLevel.getAsInt());
+        if (error.isPresent()) {
+            return CompletableFuture.failedFuture(error.get().exception());
         }
         long id = requestIds.getAsLong();
         return authorizer.ifAllowed(
