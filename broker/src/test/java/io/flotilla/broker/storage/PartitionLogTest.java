@@ -13,7 +13,6 @@ import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
-import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -135,14 +134,11 @@ class PartitionLogTest {
     }
 
     @Test
-    void sliceCanBeCopiedStreamedAndReadAtAPosition() throws Exception {
+    void sliceCanBeCopiedAndReadAtAPosition() throws Exception {
         world.append(0, Batches.at(1), Batches.at(2));
         try (var slice = log.view().read(0, 10_000, Long.MAX_VALUE)) {
             var all = slice.copy();
             assertThat(BatchRegion.of(all)).hasSize(2);
-            var stream = new ByteArrayOutputStream();
-            slice.writeTo(stream);
-            assertThat(ByteBuffer.wrap(stream.toByteArray())).isEqualTo(all);
             var direct = ByteBuffer.allocateDirect(30);
             assertThat(slice.read(slice.length() - 20, direct)).isEqualTo(20);
             assertThat(direct.flip()).isEqualTo(all.slice(slice.length() - 20, 20));

@@ -187,10 +187,6 @@ final class SharePartitionLeader {
     }
 
     /** See {@link SharePartitionManager#update}. */
-    <R> void update(BiFunction<SharePartition, EventTime, R> operation, CompletableFuture<R> result) {
-        update(operation, false, result);
-    }
-
     <R> void update(
             BiFunction<SharePartition, EventTime, R> operation, boolean deferrable, CompletableFuture<R> result) {
         lastUsedNanos = context.ports.clock().nanos();

@@ -210,10 +210,6 @@ public final class LogSegment {
         }
     }
 
-    long maxTimestampOffset() {
-        return maxTimestampOffset;
-    }
-
     /** Counts the index against the budget until the last reference to the segment is released. */
     public void chargeIndexTo(@Nullable IndexBudget budget) {
         cachedIndex.chargeTo(budget);

@@ -2,8 +2,6 @@ package io.flotilla.broker.storage.segment;
 
 import io.flotilla.broker.storage.disk.PinnedChannel;
 import io.flotilla.model.disk.DiskException;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * It stays readable while open, even if retention deletes the file.
  */
 public final class LogSlice implements AutoCloseable {
-    private static final int CHUNK_BYTES = 64 << 10;
 
     private final @Nullable LogSegment segment;
     private final int position;
@@ -242,17 +239,6 @@ public final class LogSlice implements AutoCloseable {
         var bytes = ByteBuffer.allocate(length);
         read(0, bytes);
         return bytes.flip();
-    }
-
-    /** Writes all bytes, in chunks. */
-    public void writeTo(OutputStream output) throws IOException {
-        var chunk = ByteBuffer.allocate(Math.min(length, CHUNK_BYTES));
-        for (int from = 0; from < length; from += chunk.limit()) {
-            chunk.clear();
-            read(from, chunk);
-            chunk.flip();
-            output.write(chunk.array(), 0, chunk.limit());
-        }
     }
 
     @Override

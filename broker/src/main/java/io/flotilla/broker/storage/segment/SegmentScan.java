@@ -114,8 +114,4 @@ public final class SegmentScan {
     public long nextOffset() {
         return nextOffset;
     }
-
-    int epoch() {
-        return epoch;
-    }
 }

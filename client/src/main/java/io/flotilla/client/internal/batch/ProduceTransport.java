@@ -40,10 +40,6 @@ public interface ProduceTransport {
                 OptionalLong sparseAfter) {
             this(correlationId, destination, acks, timeoutMs, entry, sparseAfter, "");
         }
-
-        public ProduceCommand(long correlationId, Destination destination, Acks acks, int timeoutMs, ByteBuffer entry) {
-            this(correlationId, destination, acks, timeoutMs, entry, OptionalLong.empty());
-        }
     }
 
     /** A partition, and the leader epoch that fences the write. */

@@ -178,11 +178,6 @@ final class ProducerBatch {
         return lastError;
     }
 
-    /** The encoded size. Requires that the batch is closed. */
-    int encodedBytes() {
-        return entry().remaining();
-    }
-
     static int sequenceAfter(int sequence, int count) {
         return (sequence + count) & Integer.MAX_VALUE;
     }

@@ -2,7 +2,6 @@ package io.flotilla.broker.coordinator.group.core.assignor;
 
 import io.flotilla.broker.coordinator.group.core.assignor.AssignmentRequest.MemberSpec;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -48,11 +47,6 @@ final class Member {
 
     int held(int topic) {
         return held.getOrDefault(topic, 0);
-    }
-
-    /** The number of assigned partitions by topic; never 0. */
-    NavigableMap<Integer, Integer> held() {
-        return Collections.unmodifiableNavigableMap(held);
     }
 
     /**
