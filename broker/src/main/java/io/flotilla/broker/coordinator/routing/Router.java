@@ -70,7 +70,7 @@ public record Router<Q, R>(
                                 ErrorCode.UNSUPPORTED_VERSION,
                                 feature + (feature.endsWith("s") ? " need" : " needs") + " feature level "
                                         + topic.featureLevel() + ", and the cluster is at " + level
-                                        + "; upgrade all nodes, then run flotilla features upgrade"));
+                                        + "; upgrade all nodes, then run 'flotilla features --upgrade'"));
     }
 
     /** The broker that coordinates the key, if any does. */
