@@ -2,7 +2,8 @@
 # Runs the production components in a deterministic simulation. Each seed determines the cluster, workload and faults. The
 # replication invariants are checked after every event; at the end all faults are healed and the cluster must converge.
 #
-# Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--transactions | --queues | --kv | --jobs] [--mutant NAME]
+# Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--upgrades]
+#                    [--transactions | --queues | --kv | --jobs] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
 #   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
@@ -10,6 +11,7 @@
 #   --minutes M  start no new seed after M minutes
 #   --threads T  seeds to run in parallel (default: one per core)
 #   --alone      skip the saved seeds (those that failed before in this checkout)
+#   --upgrades   run only the seeds that start at a released feature level and raise it (one in four of every kind)
 #   --transactions  skip the seeds without transactional producers
 #   --queues     run the seeds with share groups, which are those from 1000000; --from S starts at 1000000 + S
 #   --kv         the same for the key-value store, from 2000000

@@ -100,6 +100,10 @@ public final class FaultContext {
         return healed;
     }
 
+    boolean hasPendingRepair() {
+        return !repairs.isEmpty();
+    }
+
     /** Enables faults again. */
     public void unheal() {
         healed = false;

@@ -194,8 +194,20 @@ public final class Swarm {
         if (ended) {
             return;
         }
-        injectOnce(chosen.get(random.nextInt(chosen.size())));
+        injectAny();
         context.env().world().at((1 + random.nextLong(pauseMsMax)) * World.MS, this::inject);
+    }
+
+    /** Injects one of the run's general faults now, unless injection is paused or has ended. */
+    public void injectAny() {
+        if (!ended) {
+            injectOnce(chosen.get(random.nextInt(chosen.size())));
+        }
+    }
+
+    /** Whether an injected fault has not been repaired yet. */
+    public boolean hasActiveFault() {
+        return context.hasPendingRepair();
     }
 
     private void injectOnce(Fault fault) {

@@ -2,7 +2,9 @@ package io.flotilla.sim.kv;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.proto.internal.v1.KvChange;
@@ -97,10 +99,25 @@ public final class SimulatedKv implements Predicate {
                 Q request,
                 Consumer<R> onResponse,
                 Consumer<Optional<FlotillaError>> onClose) {
-            StubClient.Call<Q> call = client.call(broker, method.descriptor(), name, onResponse, onClose);
+            StubClient.Call<Q> call = client.call(
+                    broker,
+                    method.descriptor(),
+                    name,
+                    onResponse,
+                    error -> onClose.accept(error.map(Port::retryBelowLevel)));
             call.send(request);
             call.halfClose();
             return call::cancel;
+        }
+
+        /** The clients wait for an upgrade as for an outage. LevelEnforced checks each such refusal. */
+        private static FlotillaError retryBelowLevel(FlotillaError error) {
+            if (error.code() != ErrorCode.UNSUPPORTED_VERSION) {
+                return error;
+            }
+            return error.outcome() == Outcome.UNKNOWN
+                    ? FlotillaError.unknown(ErrorCode.COORDINATOR_NOT_AVAILABLE, error.message())
+                    : FlotillaError.notApplied(ErrorCode.COORDINATOR_NOT_AVAILABLE, error.message());
         }
 
         @Override

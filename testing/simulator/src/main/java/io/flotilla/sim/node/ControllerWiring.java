@@ -61,7 +61,8 @@ final class ControllerWiring {
                 new ActiveController.Ports(
                         controllerLoop,
                         process.clock(),
-                        commands,
+                        command -> commands.submit(
+                                withInitialLevel(command, env.metadata().initialLevel())),
                         new GrpcProber(endpoint -> env.network().wire().channel(process, endpoint)),
                         metadata,
                         hints,
@@ -94,6 +95,15 @@ final class ControllerWiring {
                 new ControllerService(
                         commands, active, description, defaults, new ControllerService.Origin(process.clock(), ids)),
                 new MetadataFeedService(feed, () -> true));
+    }
+
+    /** Bootstraps the cluster as the release with that feature level did. */
+    private static Command withInitialLevel(Command command, int level) {
+        return command.hasBootstrap()
+                ? command.toBuilder()
+                        .setBootstrap(command.getBootstrap().toBuilder().setFeatureLevel(level))
+                        .build()
+                : command;
     }
 
     private static Map<Integer, Endpoint> knownControllers(NodeSettings settings) {

@@ -69,6 +69,10 @@ final class DiskLogs {
         return folders;
     }
 
+    int journalLevel() {
+        return journal.featureLevel();
+    }
+
     OptionalLong recoveryPoint(PartitionId partition) {
         return folders().containsKey(partition) ? journal.recoveryPoint(partition) : OptionalLong.empty();
     }

@@ -52,6 +52,11 @@ public final class Drive {
         return logs.folders().keySet();
     }
 
+    /** The feature level that the format of its commit journal needs; 0 without one. */
+    public int journalLevel() {
+        return logs.journalLevel();
+    }
+
     /** The log of a partition; empty when it holds none. */
     Optional<StoredLog> log(PartitionId partition, boolean certain) {
         Map<PartitionId, String> folders = logs.folders();

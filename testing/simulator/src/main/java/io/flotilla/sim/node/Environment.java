@@ -14,8 +14,8 @@ public record Environment(World world, Network network, Metadata metadata, NodeS
     /** The links and connections between hosts. */
     public record Network(Links links, Wire wire) {}
 
-    /** The metadata log that the voters share, and its committed history. */
-    public record Metadata(MetadataLog log, CommittedHistory history) {}
+    /** The metadata log that the voters share, its committed history, and the feature level that it starts at. */
+    public record Metadata(MetadataLog log, CommittedHistory history, int initialLevel) {}
 
     /** The receivers of events, changes and violations. */
     public record Watch(RunObserver observer, ChangeCollector changeCollector, PendingViolations violations) {}

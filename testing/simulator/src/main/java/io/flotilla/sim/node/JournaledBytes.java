@@ -51,6 +51,7 @@ final class JournaledBytes {
     private final Map<Long, Integer> positions = new TreeMap<>();
 
     private byte[] checkpoint = {};
+    private long format;
     private long generation;
     private long changeCount = -1;
 
@@ -68,6 +69,12 @@ final class JournaledBytes {
     OptionalLong recoveryPoint(PartitionId partition) {
         refresh();
         return positions.isEmpty() ? OptionalLong.empty() : OptionalLong.of(recoveryPoints.getOrDefault(partition, 0L));
+    }
+
+    /** The feature level that the journal's format needs; 0 without a journal. */
+    int featureLevel() {
+        refresh();
+        return format == PREALLOCATED ? 9 : format < 0 ? 5 : 0;
     }
 
     private void refresh() {
@@ -89,7 +96,7 @@ final class JournaledBytes {
         recoveryPoints.clear();
         positions.clear();
         ByteBuffer bytes = ByteBuffer.wrap(current);
-        long format = bytes.hasRemaining() ? bytes.getLong() : 0;
+        format = bytes.hasRemaining() ? bytes.getLong() : 0;
         if (format == PREALLOCATED) {
             bytes.get(); // padding
         }

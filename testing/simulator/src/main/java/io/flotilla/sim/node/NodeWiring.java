@@ -12,6 +12,7 @@ import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.replica.LogManager;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.request.rpc.CatchUpInterceptor;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.RetentionPolicy;
 import io.flotilla.broker.storage.cleaner.LogCleaner;
@@ -27,6 +28,7 @@ import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.Command;
@@ -44,6 +46,7 @@ import io.flotilla.sim.world.Racks;
 import io.flotilla.sim.world.TaskThread;
 import io.flotilla.sim.world.World;
 import io.grpc.BindableService;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.ArrayList;
 import java.util.List;
@@ -157,8 +160,8 @@ public final class NodeWiring {
         boolean parks = env.world().random("share memory").nextInt(3) > 0;
         NodeConfig config = env.settings().config(node.id(), Racks.of(env.world(), node.id()), parks);
         BrokerPorts ports = ports();
-        BrokerContext context =
-                new BrokerContext(config, ports, NodeSecurity.withoutTls(config.security(), ports.clock()));
+        NodeSecurity security = NodeSecurity.withoutTls(config.security(), ports.clock());
+        BrokerContext context = new BrokerContext(config, ports, security);
         budget = context.budget();
         Broker made = new Broker(
                 context,
@@ -181,15 +184,20 @@ public final class NodeWiring {
         internal.replaceAll(service -> RejectedProduces.intercept(env.world(), node.id(), service));
         internal.replaceAll(service -> env.network().wire().lateCalls().intercept(process, service));
         env.network().wire().listen(Node.internalEndpoint(node.id()), process, internal);
-        listenForClients(made);
+        listenForClients(made, security);
         scheduleMaintenance(made, context.clock());
         made.start();
     }
 
-    private void listenForClients(Broker made) {
+    private void listenForClients(Broker made, NodeSecurity security) {
         List<ServerServiceDefinition> client = new ArrayList<>(streamMemory.intercept(made.clientServices()));
         client.add(env.network().wire().apiCalls().serve(made));
         client.add(KafkaProduceService.definition(made.clientPath()));
+        if (env.metadata().initialLevel() < FeatureRange.CURRENT.max()) {
+            // As the real listener does. A restarted broker's first metadata may be from before the upgrade.
+            var gate = new CatchUpInterceptor(security::isCaughtUp);
+            client.replaceAll(service -> ServerInterceptors.intercept(service, gate));
+        }
         env.network().wire().listen(Node.clientEndpoint(node.id()), process, client);
     }
 

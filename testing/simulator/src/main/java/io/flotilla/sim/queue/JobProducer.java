@@ -31,7 +31,7 @@ final class JobProducer {
     private final QueueChecker checker;
     private final Random random;
     private final OsProcess process;
-    private final BrokerCalls calls;
+    final BrokerCalls calls;
     private long nextValue = PublishedOnce.FIRST_VALUE;
 
     JobProducer(ClientContext context, QueueChecker checker, int host) {

@@ -3,8 +3,11 @@ package io.flotilla.sim.queue;
 import com.google.protobuf.TextFormat;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.proto.internal.v1.ShareState;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.client.ClientContext;
@@ -63,15 +66,19 @@ public final class Queues {
         context.world().at(SETUP_NANOS, this::configure);
     }
 
-    /** Starts the workers once every broker has the groups' configs. */
+    /** Starts the workers once every running broker has the groups' configs. */
     private void configure() {
         List<GroupPlan> missing = checker.groups.stream()
-                .filter(group -> !cluster.nodes().stream()
-                        .map(NodeView::applied)
+                .filter(group -> !Stream.concat(
+                                Stream.of(cluster.controller().image()),
+                                cluster.nodes().stream()
+                                        .filter(NodeView::running)
+                                        .map(NodeView::applied))
                         .allMatch(image -> image.groupConfigs().containsKey(group.name())
                                 && image.topics().named(group.deadLetterTopic()).isPresent()))
                 .toList();
         if (!missing.isEmpty()) {
+            receiveBelowLevel();
             missing.stream()
                     .filter(group -> !group.isOfQueue())
                     .forEach(group -> operator.configureGroup(group.name(), group.configs()));
@@ -86,6 +93,20 @@ public final class Queues {
             run(PollingWorker::new, group, ++host);
             run(setup -> random.nextBoolean() ? new PollingWorker(setup) : new StreamWorker(setup), group, ++host);
             run(SessionWorker::new, group, ++host);
+        }
+    }
+
+    /** Gives LevelEnforced a call to check. Its topic does not exist, so it takes no record if it arrives late. */
+    private void receiveBelowLevel() {
+        int level = cluster.controller().image().featureLevel();
+        if (level > 0 && level < FeatureRange.SHARE_GROUPS) {
+            var request = ReceiveRequest.newBuilder()
+                    .setGroup("early")
+                    .addTopics("absent")
+                    .build();
+            producer.calls
+                    .rpc(Optional.empty(), StreamServiceGrpc.getReceiveMethod(), request)
+                    .send(response -> {}, error -> {});
         }
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.ProduceApi;
 import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.kafka.record.FetchConverter;
+import io.flotilla.kafka.record.ProduceConverter;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.Durability;
@@ -35,7 +36,6 @@ import java.nio.ByteBuffer;
  */
 public final class KafkaProduceService {
     private static final String SERVICE = "flotilla.sim.KafkaProduce";
-    private static final int UNCOMPRESSED_BYTES_MAX = 16 << 10;
     public static final MethodDescriptor<ProduceRequest, ProduceResponse> METHOD =
             redirect(LogServiceGrpc.getProduceMethod());
 
@@ -75,17 +75,17 @@ public final class KafkaProduceService {
             @Override
             public void onMessage(ProduceRequest request) {
                 ByteBuffer batch = encode(request);
-                try (var validator = new KafkaBatchValidator(UNCOMPRESSED_BYTES_MAX)) {
-                    var valid = (KafkaBatchValidator.Valid) validator.validate(batch);
-                    api.produceKafka(
-                            request,
-                            KafkaBatch.wrap(batch, valid.uncompressedSize()),
-                            new AppendRequest.KafkaOrigin(batch.remaining(), valid, () -> false),
-                            verifyOnly,
-                            caller,
-                            path.clock().nanos(),
-                            new Responder(call, request.getCorrelationId()));
-                }
+                var converter = new ProduceConverter(true);
+                KafkaBatchValidator.Valid valid =
+                        converter.validate(batch, path.partitions().image().featureLevel());
+                api.produceKafka(
+                        request,
+                        valid == null ? converter.convert(batch) : KafkaBatch.wrap(batch, valid.uncompressedSize()),
+                        new AppendRequest.KafkaOrigin(batch.remaining(), valid, () -> false),
+                        verifyOnly,
+                        caller,
+                        path.clock().nanos(),
+                        new Responder(call, request.getCorrelationId()));
             }
         };
     }

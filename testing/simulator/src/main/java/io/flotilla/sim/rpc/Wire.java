@@ -6,6 +6,8 @@ import io.flotilla.sim.net.Links;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import io.grpc.ManagedChannel;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -26,6 +28,7 @@ public final class Wire {
     private final Links links;
     private final Map<Endpoint, WireListener> listeners = new LinkedHashMap<>();
     private final Set<WireConnection> connections = new LinkedHashSet<>();
+    private final List<ServerInterceptor> interceptors = new ArrayList<>();
 
     public Wire(World world, Links links) {
         this.world = world;
@@ -53,7 +56,15 @@ public final class Wire {
 
     /** Serves the services at an endpoint until the process ends. */
     public void listen(Endpoint endpoint, OsProcess process, List<ServerServiceDefinition> services) {
-        listeners.put(endpoint, new WireListener(process, services));
+        List<ServerServiceDefinition> intercepted = services.stream()
+                .map(service -> ServerInterceptors.intercept(service, interceptors))
+                .toList();
+        listeners.put(endpoint, new WireListener(process, intercepted));
+    }
+
+    /** Reports the calls to every listener that opens from now on. */
+    public void observe(CallObserver observer) {
+        interceptors.add(new ObservingInterceptor(observer));
     }
 
     /** Opens a channel from a process. As in gRPC, it connects on its first call. */

@@ -3,6 +3,7 @@ package io.flotilla.sim.run;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.sim.check.ChangeCollector;
 import io.flotilla.sim.check.ClusterView;
@@ -39,6 +40,10 @@ final class Cluster implements ClusterView, ControllerView {
     private final RunObservers observers = new RunObservers();
 
     Cluster(World world, NodeSettings settings) {
+        this(world, settings, FeatureRange.CURRENT.max());
+    }
+
+    Cluster(World world, NodeSettings settings, int featureLevel) {
         this.world = world;
         Links links = new Links(world.random("network"));
         CommittedHistory history = new CommittedHistory(observers, changeCollector, world.trace());
@@ -47,7 +52,7 @@ final class Cluster implements ClusterView, ControllerView {
         this.env = new Environment(
                 world,
                 new Environment.Network(links, new Wire(world, links)),
-                new Environment.Metadata(log, history),
+                new Environment.Metadata(log, history, featureLevel),
                 settings,
                 new Environment.Watch(observers, changeCollector, violations));
         settings.nodes().forEach(id -> nodes.add(new Node(env, id)));

@@ -16,6 +16,7 @@ import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
+import io.flotilla.sim.upgrade.Upgrade;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +72,11 @@ final class Convergence {
     /** Waits until the healed brokers are unfenced and their replicas are in sync; throws on timeout. */
     void awaitService() {
         await("Liveness", SERVICE_NANOS_MAX, this::unserved);
+    }
+
+    /** Waits for an upgrade that the faults have delayed; throws on timeout. */
+    void awaitUpgrade(Upgrade upgrade) {
+        await(upgrade.name(), SERVICE_NANOS_MAX, upgrade::unfinished);
     }
 
     /** Waits until the cluster is stable and all records are acknowledged and replicated; throws on timeout. */

@@ -1,6 +1,7 @@
 package io.flotilla.sim.run;
 
 import io.flotilla.client.internal.routing.PartitionName;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.sim.check.Violation;
@@ -8,6 +9,7 @@ import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
+import io.flotilla.sim.upgrade.UpgradePlan;
 import io.flotilla.sim.world.World;
 import java.util.List;
 import java.util.Locale;
@@ -60,6 +62,7 @@ final class DegradedNode {
     static boolean isEnabled(World world, Workload workload) {
         return !workload.stale()
                 && !workload.isDense()
+                && UpgradePlan.initialLevel(world.seed()) >= FeatureRange.LEADER_FAILOVER
                 && world.random("degraded nodes").nextInt(SEEDS_ONE_IN) == 0;
     }
 

@@ -1,6 +1,7 @@
 package io.flotilla.sim.run;
 
 import io.flotilla.sim.fault.Swarm;
+import io.flotilla.sim.upgrade.UpgradePlan;
 import io.flotilla.sim.world.Trace;
 import io.flotilla.sim.world.World;
 import java.util.Set;
@@ -17,6 +18,9 @@ public final class PlannedFaults {
         Set<String> kinds = new TreeSet<>(Swarm.kindsOf(world, workload.focus()));
         if (DegradedNode.isEnabled(world, workload)) {
             kinds.add(DegradedNode.kindOf(world).label());
+        }
+        if (UpgradePlan.isUpgraded(seed)) {
+            kinds.add("upgrade-from-" + UpgradePlan.initialLevel(seed));
         }
         return kinds;
     }

@@ -28,6 +28,10 @@ import io.flotilla.sim.queue.QueueChecker;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.TransactionChecker;
 import io.flotilla.sim.transaction.Transactions;
+import io.flotilla.sim.upgrade.LevelEnforced;
+import io.flotilla.sim.upgrade.NoEarlyFormat;
+import io.flotilla.sim.upgrade.Upgrade;
+import io.flotilla.sim.upgrade.UpgradePlan;
 import io.flotilla.sim.world.Trace;
 import io.flotilla.sim.world.World;
 import java.util.ArrayDeque;
@@ -88,6 +92,9 @@ public final class Simulation {
     private final int topics;
     private final FaultContext faultContext;
     private final Swarm swarm;
+    /** Empty in a run that starts at the current feature level. */
+    private final Optional<Upgrade> upgrade;
+
     private final Counts counts;
     /** The number of events that changed state that the invariants check. */
     private long changes;
@@ -99,11 +106,10 @@ public final class Simulation {
         this.seed = seed;
         this.world = new World(seed, new Trace(lines));
         Random random = world.random("plan");
-        NodeSettings drawn = NodeSettings.drawn(random);
-        NodeSettings scrubbed = world.random("scrub").nextBoolean() ? drawn : drawn.withoutScrub();
-        NodeSettings settings = world.random("reserve").nextBoolean() ? scrubbed : scrubbed.withReserve(RESERVE_BYTES);
+        NodeSettings settings = drawSettings(random);
         this.workload = Workload.of(world);
-        this.cluster = new Cluster(world, workload.applyTo(settings));
+        int initialLevel = UpgradePlan.initialLevel(seed);
+        this.cluster = new Cluster(world, workload.applyTo(settings), initialLevel);
         this.operator = new Operator(world, cluster.machines(), cluster::image);
         StableTopics stableTopics = new StableTopics(cluster, operator);
         this.groupChecker = workload.grouped() || workload.stale()
@@ -128,12 +134,8 @@ public final class Simulation {
                 bootstrap,
                 names,
                 new ClientContext.Checks(cluster.observers(), cluster.histories()));
-        Optional<GatewayClients> gateway = Optional.empty();
-        if (workload.stubs()) {
-            PublishedOnce published = new PublishedOnce();
-            predicates.add(published);
-            gateway = Optional.of(new GatewayClients(context, stableTopics, published));
-        }
+        Optional<GatewayClients> gateway =
+                workload.stubs() ? Optional.of(gateway(context, stableTopics)) : Optional.empty();
         this.clients = new Clients(
                 context,
                 random,
@@ -153,6 +155,29 @@ public final class Simulation {
         this.faultContext =
                 new FaultContext(cluster.env(), cluster.machines(), operator, cluster.budget(), clients.machines());
         this.swarm = new Swarm(faultContext, workload.focus());
+        this.upgrade = UpgradePlan.isUpgraded(seed)
+                ? Optional.of(new Upgrade(context, cluster, swarm, counts::add))
+                : Optional.empty();
+        checkLevels(initialLevel);
+    }
+
+    private NodeSettings drawSettings(Random random) {
+        NodeSettings drawn = NodeSettings.drawn(random);
+        NodeSettings scrubbed = world.random("scrub").nextBoolean() ? drawn : drawn.withoutScrub();
+        return world.random("reserve").nextBoolean() ? scrubbed : scrubbed.withReserve(RESERVE_BYTES);
+    }
+
+    private GatewayClients gateway(ClientContext context, StableTopics stableTopics) {
+        PublishedOnce published = new PublishedOnce();
+        predicates.add(published);
+        return new GatewayClients(context, stableTopics, published);
+    }
+
+    private void checkLevels(int initialLevel) {
+        upgrade.ifPresent(each -> predicates.addAll(List.of(each, new NoEarlyFormat(cluster.machines(), counts::add))));
+        var levelEnforced = new LevelEnforced(cluster, initialLevel, cluster.violations(), counts::add);
+        predicates.add(levelEnforced);
+        cluster.env().network().wire().observe(levelEnforced);
     }
 
     private Queues queues(ClientContext context) {
@@ -213,8 +238,9 @@ public final class Simulation {
             }
             Mark calm = mark();
             swarm.begin();
-            passUntil(
-                    healMidway(world.nowNanos() + (workload.isDense() ? FAULTS_NANOS / 2 : FAULTS_NANOS) - CALM_NANOS));
+            long faultsNanos = (workload.isDense() ? FAULTS_NANOS / 2 : FAULTS_NANOS) - CALM_NANOS;
+            upgrade.ifPresent(each -> each.beginWithin(faultsNanos / 2));
+            passUntil(healMidway(world.nowNanos() + faultsNanos));
             recordActivitySince(calm);
             converge(heal());
         } catch (RuntimeException | Error e) {
@@ -328,6 +354,7 @@ public final class Simulation {
 
     private void converge(List<Integer> core) {
         Convergence convergence = new Convergence(cluster, clients, this::passUntil, core);
+        upgrade.ifPresent(convergence::awaitUpgrade);
         convergence.await();
         wholeLogs();
         predicates.forEach(predicate -> predicate.healed(cluster));

@@ -2,6 +2,7 @@ package io.flotilla.sim.transaction;
 
 import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.InitTransactionsRequest;
 import io.flotilla.proto.v1.TransactionServiceGrpc;
@@ -30,6 +31,7 @@ final class GrpcClient extends TransactionalClient {
         retry(
                 calls.rpc(Optional.empty(), TransactionServiceGrpc.getInitTransactionsMethod(), request),
                 UNLIMITED,
+                error -> error.code().mayPass() || error.code() == ErrorCode.UNSUPPORTED_VERSION, // until the upgrade
                 response -> {
                     adopt(response.getProducer());
                     begin();

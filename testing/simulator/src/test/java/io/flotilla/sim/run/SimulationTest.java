@@ -124,6 +124,21 @@ class SimulationTest {
     }
 
     @Test
+    void anUpgradeEnablesTheStoreAndIsDeterministic() {
+        var outcome = run(Workload.withKv(810));
+
+        assertThat(outcome.failure()).isEmpty();
+        assertThat(outcome.counts())
+                .containsKeys(
+                        "upgrade: from level 7",
+                        "upgrade: batches checked at an old level",
+                        "upgrade: calls refused below level 12",
+                        "upgrade: raises during a fault");
+        assertThat(outcome.counts().get(SimulatedKv.TRANSACTIONS)).isPositive();
+        assertThat(run(outcome.seed())).isEqualTo(outcome);
+    }
+
+    @Test
     void differentSeedsGiveDifferentTraces() {
         assertThat(outcome(2).extent().traceHash())
                 .isNotEqualTo(outcome(1).extent().traceHash());

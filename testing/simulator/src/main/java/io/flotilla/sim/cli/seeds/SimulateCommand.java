@@ -5,6 +5,7 @@ import io.flotilla.model.time.SystemClock;
 import io.flotilla.sim.run.Outcome;
 import io.flotilla.sim.run.Simulation;
 import io.flotilla.sim.run.Workload;
+import io.flotilla.sim.upgrade.UpgradePlan;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -58,6 +59,9 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--transactions", description = "skip the seeds without transactional producers")
     private boolean transactions;
 
+    @Option(names = "--upgrades", description = "skip the seeds that start at the current feature level")
+    private boolean upgrades;
+
     @Option(names = "--queues", description = "run the seeds with share groups, which are those from 1000000")
     private boolean queues;
 
@@ -81,7 +85,8 @@ public final class SimulateCommand implements Callable<Integer> {
                 alone ? List.of() : Corpus.known(corpus),
                 from,
                 seeds,
-                seed -> !transactions || Workload.of(seed).transactional());
+                seed -> (!transactions || Workload.of(seed).transactional())
+                        && (!upgrades || UpgradePlan.isUpgraded(seed)));
         int workers = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
         Clock clock = new SystemClock();
         Report report = new Report(out, clock::nanos);
