@@ -83,7 +83,7 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                 throw error(
                         ErrorCode.UNSUPPORTED_VERSION,
                         "queues need feature level " + FeatureRange.QUEUES + ", the cluster is at "
-                                + image.featureLevel() + "; upgrade all nodes, then raise the level");
+                                + image.featureLevel() + "; upgrade all nodes, then run 'flotilla features --upgrade'");
             }
             return image;
         });

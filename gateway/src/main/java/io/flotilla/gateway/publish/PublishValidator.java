@@ -102,7 +102,7 @@ public final class PublishValidator {
                         i,
                         ErrorCode.UNSUPPORTED_VERSION,
                         "delay_ms needs feature level " + FeatureRange.QUEUES + ", the cluster is at " + level
-                                + "; upgrade all nodes, then raise the level");
+                                + "; upgrade all nodes, then run 'flotilla features --upgrade'");
             }
             Optional<String> defect = RecordDelay.validate(record.getDelayMs());
             for (Header header : record.getHeadersList()) {

@@ -110,7 +110,7 @@ public record FeatureRange(int min, int max) {
                 : Optional.of(FlotillaError.notApplied(
                         ErrorCode.UNSUPPORTED_VERSION,
                         subject + " feature level " + needed + ", the cluster is at " + level
-                                + "; upgrade all nodes, then run flotilla features upgrade"));
+                                + "; upgrade all nodes, then run 'flotilla features --upgrade'"));
     }
 
     public boolean contains(int level) {
