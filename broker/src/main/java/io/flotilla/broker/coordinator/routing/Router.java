@@ -111,6 +111,16 @@ public record Router<Q, R>(
         return send(locator.locatePartition(partition), request, timeoutMs, () -> locator.notCoordinatorOf(partition));
     }
 
+    /** Fails only once all the shards have moved: a broker that keeps some is alive, and responds for each. */
+    public CompletableFuture<R> toShards(Target target, Q request, long timeoutMs) {
+        CompletableFuture<R> call = method.call(target.broker(), request, timeoutMs);
+        var unused = CompletableFuture.allOf(target.partitions().stream()
+                        .map(id -> calls.failOnMove(new Target(target.broker(), List.of(id)), call.copy()))
+                        .toArray(CompletableFuture<?>[]::new))
+                .handle((none, moved) -> moved != null && call.completeExceptionally(moved));
+        return call;
+    }
+
     /** Calls the leader of a partition of any topic. */
     public CompletableFuture<R> toLeader(PartitionId partition, Q request) {
         int leader = image().topics()
@@ -148,7 +158,7 @@ public record Router<Q, R>(
                 IntStream.range(0, count).boxed().toList(),
                 locator::locatePartition,
                 partition -> failed.apply(locator.notCoordinatorOf(partition)),
-                (target, some) -> send(target, request, timeoutMs)
+                (target, some) -> toShards(target, request, timeoutMs)
                         .thenApply(response -> parse.apply(target.broker(), response))
                         .exceptionally(failure -> failed.apply(StatusErrors.ofFailure(failure))));
     }
@@ -157,7 +167,7 @@ public record Router<Q, R>(
      * Groups keys by coordinator, and calls the coordinators concurrently.
      *
      * @param unavailable the result for a key that has no coordinator
-     * @param call {@link #send sends} the request for one coordinator's keys
+     * @param call {@link #toShards sends} the request for one coordinator's keys
      */
     public <K, T> CompletableFuture<List<T>> fanOut(
             Collection<K> keys,

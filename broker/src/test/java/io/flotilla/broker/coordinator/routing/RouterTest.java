@@ -158,9 +158,21 @@ class RouterTest {
         assertThat(sent).extracting(Sent::broker).containsExactly(1, 2);
 
         sent.get(0).response().complete("from ");
-        elect(2, 1, 1, NO_LEADER);
+        elect(1, 1, 1, NO_LEADER);
 
         assertThat(all).isCompletedWithValue(List.of("COORDINATOR_NOT_AVAILABLE", "from 1", "REQUEST_TIMED_OUT"));
+    }
+
+    @Test
+    void fanOutWaitsForACoordinatorThatKeepsSomeOfItsShards() {
+        elect(1, 1);
+        var all = router.toAllCoordinators("", 1_000, (broker, response) -> response, FlotillaError::message);
+
+        elect(1, 2);
+        sent.get(0).response().complete("listed");
+
+        assertThat(all).isCompletedWithValue(List.of("listed"));
+        assertThat(calls.targets()).isEmpty();
     }
 
     private void elect(int... leaders) {

@@ -143,7 +143,7 @@ public final class GroupAdminClient {
                 locator::locate,
                 group -> List.of(failed.apply(
                         group, locator.topic().isEmpty() ? notFound(group) : locator.notCoordinator(group))),
-                (target, names) -> router.send(target, request.apply(names).build(), timeoutMs(caller))
+                (target, names) -> router.toShards(target, request.apply(names).build(), timeoutMs(caller))
                         .thenApply(response -> parse.apply(target.broker(), response))
                         .exceptionally(failure -> names.stream()
                                 .map(group -> failed.apply(group, StatusErrors.ofFailure(failure)))
