@@ -9,6 +9,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -58,19 +59,12 @@ public record Router<Q, R>(
     public Optional<FlotillaError> checkLevel() {
         InternalTopic topic = locator.internalTopic();
         int level = locator.featureLevel();
-        if (level >= topic.featureLevel()) {
-            return Optional.empty();
+        if (level == 0 && topic.featureLevel() > 0) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.COORDINATOR_NOT_AVAILABLE, "this broker has no metadata yet; retry"));
         }
         String feature = topic.terms().feature();
-        return Optional.of(
-                level == 0
-                        ? FlotillaError.notApplied(
-                                ErrorCode.COORDINATOR_NOT_AVAILABLE, "this broker has no metadata yet; retry")
-                        : FlotillaError.notApplied(
-                                ErrorCode.UNSUPPORTED_VERSION,
-                                feature + (feature.endsWith("s") ? " need" : " needs") + " feature level "
-                                        + topic.featureLevel() + ", and the cluster is at " + level
-                                        + "; upgrade all nodes, then run 'flotilla features --upgrade'"));
+        return FeatureRange.check(feature + (feature.endsWith("s") ? " need" : " needs"), topic.featureLevel(), level);
     }
 
     /** The broker that coordinates the key, if any does. */
