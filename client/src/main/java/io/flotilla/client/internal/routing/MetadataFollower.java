@@ -41,6 +41,9 @@ public final class MetadataFollower {
     /** A watch that fails sooner than this causes a backoff, even if it delivered metadata. */
     static final long WORKED_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
 
+    /** A suspicion that returns this soon counts as unbroken: the next step of a transaction has stalled too. */
+    private static final long RELAPSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
+
     private static final long NEVER = Long.MAX_VALUE;
     private static final long NO_PAUSE_DUE = -1;
 
@@ -81,6 +84,8 @@ public final class MetadataFollower {
      * clears it without proving that the metadata is current, so the next suspicion continues from here.
      */
     private long suspectedForNanos;
+
+    private long clearedNanos;
 
     public MetadataFollower(
             WatchTransport transport, List<Endpoint> bootstrap, Backoff.Limits pauses, RandomGenerator random) {
@@ -255,7 +260,8 @@ public final class MetadataFollower {
     /** Marks the metadata as possibly stale, because a leader is unknown or not responding. */
     public void suspectStale(long nowNanos) {
         if (suspectSinceNanos == NEVER) {
-            suspectSinceNanos = nowNanos - suspectedForNanos;
+            boolean unbroken = suspectedForNanos > 0 && nowNanos - clearedNanos < RELAPSE_NANOS;
+            suspectSinceNanos = (unbroken ? clearedNanos : nowNanos) - suspectedForNanos;
         }
     }
 
@@ -263,6 +269,7 @@ public final class MetadataFollower {
     public void clearSuspicion() {
         if (suspectSinceNanos != NEVER) {
             suspectedForNanos = now - suspectSinceNanos;
+            clearedNanos = now;
             suspectSinceNanos = NEVER;
         }
     }
@@ -314,7 +321,7 @@ public final class MetadataFollower {
         }
         long untilProbe = current.receivedNanos + SUSPECT_AFTER_NANOS - now;
         if (untilProbe > 0) {
-            return untilProbe;
+            return Math.min(untilProbe, suspectSinceNanos + MOVE_ON_AFTER_NANOS - now);
         }
         probe(current);
         return SUSPECT_AFTER_NANOS;

@@ -132,6 +132,19 @@ class MetadataFollowerTest {
     }
 
     @Test
+    void shortBreakInASuspicionDoesNotDelayTheMoveToAnotherBroker() {
+        following();
+        follower.suspectStale(now);
+        after(2_000);
+        follower.clearSuspicion();
+        after(600);
+        follower.suspectStale(now);
+        after(400);
+
+        assertThat(brokers.opened).hasSize(2);
+    }
+
+    @Test
     void viewReflectsSnapshotAndLaterChanges() {
         following();
         assertThat(follower.isComplete()).isTrue();
