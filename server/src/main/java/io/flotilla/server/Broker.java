@@ -130,12 +130,19 @@ public final class Broker {
         base.security.follow(this::currentImage);
         this.services = new BrokerServices(
                 base, engine, groups, transactions, new KvStoreClient(kvRouter, base.clock), watch, rpc);
+        base.applied.addListeners(change -> services.gatewayChannels.abortCallsToFenced(
+                change.before().brokers(), change.after().brokers(), config.nodeId()));
     }
 
     /** Starts following the metadata and registers with the controller. The logs must be recovered. */
     public void start() {
         follower.start();
         lifecycle.start();
+        var isolation = services.isolation;
+        base.calls.failOnCutOff(base.ports.metadataLoop(), isolation::isCutOffFrom);
+        // The gateway resends those calls until the controller counts as lost.
+        base.calls.failOnCutOff(
+                base.ports.metadataLoop(), id -> isolation.isControllerLost() && isolation.isCutOffFrom(id));
     }
 
     /** Stops the coordinators and the partitions; completes when they no longer use the logs. */

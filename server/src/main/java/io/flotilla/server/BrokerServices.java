@@ -147,7 +147,7 @@ final class BrokerServices {
         return new GatewayContext(
                 self,
                 base.applied::image, // not base.image, which is updated separately and can lag behind this one
-                () -> base.incarnation.controllerHeardAtNanos() < base.clock.nanos() - 2 * isolation.sessionNanos(),
+                isolation::isControllerLost,
                 topics,
                 ids,
                 new GrpcTransports(self, gatewayChannels, metadata, base.image, coordinator.hosted.locator),

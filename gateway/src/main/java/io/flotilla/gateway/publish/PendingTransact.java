@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One Transact call: begins an attempt, writes its records and offsets concurrently, and commits. Each step is retried
- * until the deadline, but the attempt is not repeated: two calls with one id would keep fencing each other.
- * Thread-safe.
+ * until the deadline or until this broker loses the controller, but the attempt is not repeated: two calls with one id
+ * would keep fencing each other. Thread-safe.
  */
 public final class PendingTransact {
     private static final int TIMEOUT_MS_DEFAULT = 10_000;
@@ -89,7 +89,11 @@ public final class PendingTransact {
         this.timeoutMs = request.getTimeoutMs() == 0 ? TIMEOUT_MS_DEFAULT : request.getTimeoutMs();
         this.caller =
                 OrderedSession.withMargin(caller, nowNanos).until(nowNanos + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
-        this.retrier = new Retrier(context, context.loop(number), this.caller.deadlineNanos(), abort::isCancelled);
+        this.retrier = new Retrier(
+                context,
+                context.loop(number),
+                this.caller.deadlineNanos(),
+                () -> abort.isCancelled() || context.controllerLost().getAsBoolean());
     }
 
     /** Completes on any thread, or fails with a FlotillaException. */

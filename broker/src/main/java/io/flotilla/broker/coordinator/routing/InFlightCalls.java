@@ -1,18 +1,23 @@
 package io.flotilla.broker.coordinator.routing;
 
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -20,6 +25,8 @@ import java.util.function.Supplier;
  * would hold the call until its deadline. Must be notified after the image is published. Thread-safe.
  */
 public final class InFlightCalls implements MetadataListener {
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
     private final Supplier<MetadataImage> image;
     /** By target, so that a change costs one check per target and none per call. No set is empty. Guarded by itself. */
     private final Map<Target, Set<CompletableFuture<?>>> calls = new LinkedHashMap<>();
@@ -81,20 +88,45 @@ public final class InFlightCalls implements MetadataListener {
         }
     }
 
+    /**
+     * Fails the calls to a broker whenever the predicate turns true for it, until the loop stops: the metadata of a
+     * broker that is cut off never moves. Later calls are left alone, because the target may be reachable after all.
+     */
+    public void failOnCutOff(ControlLoop loop, IntPredicate isCutOffFrom) {
+        pollCutOff(loop, isCutOffFrom, Set.of());
+    }
+
+    private void pollCutOff(ControlLoop loop, IntPredicate isCutOffFrom, Set<Integer> before) {
+        loop.after(POLL_NANOS, () -> {
+            Set<Integer> now = new TreeSet<>();
+            for (BrokerRegistration broker : image.get().brokers().all()) {
+                int id = broker.brokerId();
+                if (isCutOffFrom.test(id) && now.add(id) && !before.contains(id)) {
+                    targets().stream()
+                            .filter(target -> target.broker() == id)
+                            .forEach(target -> fail(target, "and the controller are silent; retry on another broker"));
+                }
+            }
+            pollCutOff(loop, isCutOffFrom, now);
+        });
+    }
+
     private void failIfMoved(Target target) {
-        if (!target.hasMoved(image.get())) {
-            return;
+        if (target.hasMoved(image.get())) {
+            fail(target, "lost its leadership before it responded");
         }
-        Set<CompletableFuture<?>> moved;
+    }
+
+    private void fail(Target target, String reason) {
+        Set<CompletableFuture<?>> failed;
         synchronized (calls) {
-            moved = calls.remove(target);
+            failed = calls.remove(target);
         }
-        if (moved != null) {
+        if (failed != null) {
             FlotillaException failure = FlotillaError.unknown(
-                            ErrorCode.REQUEST_TIMED_OUT,
-                            "broker " + target.broker() + " lost its leadership before it responded")
+                            ErrorCode.REQUEST_TIMED_OUT, "broker " + target.broker() + " " + reason)
                     .exception();
-            moved.forEach(call -> call.completeExceptionally(failure));
+            failed.forEach(call -> call.completeExceptionally(failure));
         }
     }
 }

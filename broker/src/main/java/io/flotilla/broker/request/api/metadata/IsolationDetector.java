@@ -20,6 +20,11 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
         return isOlder(contacts.controllerHeardAtNanos(), sessionNanos);
     }
 
+    /** Whether the controller has been silent for longer than its failover takes. */
+    public boolean isControllerLost() {
+        return isOlder(contacts.controllerHeardAtNanos(), 2 * sessionNanos);
+    }
+
     /** See {@link Isolation#isFailoverWindow}. */
     public boolean isFailoverWindow() {
         long heardAtNanos = contacts.controllerHeardAtNanos();
@@ -55,7 +60,7 @@ public record IsolationDetector(int brokerId, long sessionNanos, LastContactTime
     /** In the failover window, whether all followers are silent, and the controller too for two session timeouts. */
     public boolean hearsNoNode(MetadataImage image) {
         return isFailoverWindow()
-                && isOlder(contacts.controllerHeardAtNanos(), 2 * sessionNanos)
+                && isControllerLost()
                 && image.brokers().all().stream().noneMatch(broker -> hearsFollower(broker.brokerId()));
     }
 

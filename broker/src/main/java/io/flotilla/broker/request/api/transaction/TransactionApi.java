@@ -7,8 +7,10 @@ import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ForwardTransactionRequest;
 import io.flotilla.proto.internal.v1.ForwardTransactionResponse;
 import io.flotilla.proto.internal.v1.TransactSequence;
@@ -83,8 +85,11 @@ public final class TransactionApi implements TransactAttempts {
     /** A broker that is cut off names the coordinator instead, so that the client does not wait for a timeout. */
     private CompletableFuture<ForwardTransactionResponse> forwardIfReachable(
             String id, ForwardTransactionRequest.Builder request, CallContext caller) {
-        if (router.coordinatorOf(id).filter(isolation::isCutOffFrom).isEmpty()) {
-            return forward(id, request, caller);
+        Optional<Integer> coordinator = router.coordinatorOf(id);
+        if (coordinator.filter(isolation::isCutOffFrom).isEmpty()) {
+            return forward(id, request, caller)
+                    .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                            router.coordinatorOf(id).equals(coordinator) ? failure : withSuccessor(id, failure)));
         }
         return authorizer.ifAllowed(
                 caller,
@@ -92,6 +97,17 @@ public final class TransactionApi implements TransactAttempts {
                 Resource.transactionalId(id),
                 () -> CompletableFuture.failedFuture(
                         router.locator().notCoordinator(id).exception()));
+    }
+
+    /** Without the hint, a producer that has no metadata yet could try the silent former coordinator next. */
+    private Throwable withSuccessor(String id, Throwable failure) {
+        FlotillaError error = StatusErrors.ofFailure(failure);
+        return router.locator()
+                .notCoordinator(id)
+                .leader()
+                .filter(hint -> error.code().mayPass())
+                .<Throwable>map(hint -> error.withLeader(hint).exception())
+                .orElse(failure);
     }
 
     private CompletableFuture<ForwardTransactionResponse> forward(
