@@ -8,7 +8,10 @@ import io.flotilla.client.internal.rpc.ChannelPool;
 import io.flotilla.client.internal.rpc.GrpcFetchTransport;
 import io.flotilla.client.internal.rpc.GrpcGroupTransport;
 import io.flotilla.client.internal.rpc.GrpcProduceTransport;
+import io.flotilla.client.internal.rpc.GrpcTransactionTransport;
 import io.flotilla.client.internal.rpc.GrpcWatchTransport;
+import io.flotilla.client.internal.transaction.TransactionSettings;
+import io.flotilla.client.internal.transaction.TransactionTransport;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.sim.rpc.InterceptedChannels;
@@ -42,7 +45,7 @@ public final class ClientWiring {
         return metadata;
     }
 
-    ProduceTransport produces() {
+    public ProduceTransport produces() {
         return new GrpcProduceTransport(channels, thread);
     }
 
@@ -58,6 +61,10 @@ public final class ClientWiring {
     /** Fetches as a client that reads only the protobuf encoding. */
     FetchTransport protobufFetches() {
         return new GrpcFetchTransport(InterceptedChannels.protobufFetches(channels), thread);
+    }
+
+    public TransactionTransport transactions(TransactionSettings settings) {
+        return new GrpcTransactionTransport(channels, thread, settings);
     }
 
     public GroupTransport groups() {

@@ -1,6 +1,7 @@
 package io.flotilla.sim.rpc;
 
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
+import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
@@ -40,6 +41,7 @@ public final class LateCalls {
         WRITE_MARKERS(TransactionCoordinationServiceGrpc.getWriteMarkersMethod()),
         RESOLVE(TransactionCoordinationServiceGrpc.getResolveMethod()),
         FORWARD(TransactionCoordinationServiceGrpc.getForwardTransactionMethod()),
+        COORDINATE(CoordinationServiceGrpc.getCoordinateMethod()),
         SHARE(ShareServiceGrpc.getShareMethod()),
         KV(KvStoreServiceGrpc.getKvMethod());
 

@@ -71,7 +71,7 @@ final class QueueFixture {
         runUntil(duration, () -> false);
     }
 
-    private void runUntil(Duration limit, BooleanSupplier done) {
+    void runUntil(Duration limit, BooleanSupplier done) {
         long endNanos = world.nowNanos() + limit.toNanos();
         while (!done.getAsBoolean() && world.step(endNanos)) {
             cluster.violations().throwFirst();
@@ -107,13 +107,23 @@ final class QueueFixture {
     }
 
     private <Q, R> Optional<FlotillaError> call(MethodDescriptor<Q, R> method, Q request, Consumer<R> onResponse) {
+        return await(start(method, request, onResponse));
+    }
+
+    /** Sends a request without running the nodes. The result is the call's error. */
+    <Q, R> CompletableFuture<Optional<FlotillaError>> start(
+            MethodDescriptor<Q, R> method, Q request, Consumer<R> onResponse) {
         var closed = new CompletableFuture<Optional<FlotillaError>>();
         var call = client.call(brokerIndex, method, "client", onResponse, closed::complete);
         call.send(request);
         call.halfClose();
-        runUntil(Duration.ofMinutes(1), closed::isDone);
-        assertThat(closed).as(method.getFullMethodName()).isDone();
-        return closed.join();
+        return closed;
+    }
+
+    <T> T await(CompletableFuture<T> result) {
+        runUntil(Duration.ofMinutes(1), result::isDone);
+        assertThat(result).isDone();
+        return result.join();
     }
 
     static CreateQueueRequest creation() {
