@@ -129,6 +129,7 @@ final class BrokerServices {
                 base.forwarder,
                 base.revisions,
                 base.peers,
+                base.calls,
                 base.image,
                 configs(base.config),
                 base.clock,

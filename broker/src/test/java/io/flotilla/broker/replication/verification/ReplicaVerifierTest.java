@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.metadata.MetadataStage;
 import io.flotilla.broker.membership.registration.ActiveController;
@@ -74,6 +75,7 @@ class ReplicaVerifierTest {
                             new GrpcControllerClient(channels, new ActiveController(List.of(node(1))), 1, 1_000)),
                     new RevisionWaiter(new MetadataStage(loop).applied(), loop, loop),
                     new GrpcPeerClient(channels, () -> image, loop),
+                    new InFlightCalls(() -> image),
                     () -> image,
                     new StaticBrokerConfig(1, List.of(), List.of()),
                     loop,

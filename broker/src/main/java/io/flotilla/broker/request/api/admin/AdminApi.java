@@ -9,6 +9,7 @@ import static io.flotilla.model.security.AclOperation.DESCRIBE_CONFIGS;
 import static io.flotilla.model.security.AclOperation.READ;
 
 import com.google.protobuf.Message;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
@@ -99,6 +100,7 @@ public final class AdminApi {
             ControllerForwarder controller,
             RevisionWaiter revisions,
             GrpcPeerClient peers,
+            InFlightCalls calls,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
             Clock clock,
@@ -107,7 +109,7 @@ public final class AdminApi {
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.deadLetters = new DeadLetterConfigs(authorizer, clock, image, shareTopics);
         this.retainingGroups = new RetainingGroupChecks(authorizer, image);
-        this.operations = new AdminOperations(controller, revisions, peers, image, configs, clock, shareCoordinator);
+        this.operations = new AdminOperations(controller, revisions, peers, calls, image, configs, shareCoordinator);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }

@@ -1,6 +1,7 @@
 package io.flotilla.broker.request.api.admin;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
 import io.flotilla.broker.replication.verification.ReplicaVerifier;
@@ -11,7 +12,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.ClusterViews;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
@@ -92,9 +92,9 @@ final class AdminOperations {
             ControllerForwarder controller,
             RevisionWaiter revisions,
             GrpcPeerClient peers,
+            InFlightCalls calls,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
-            Clock clock,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.controller = controller;
         this.revisions = revisions;
@@ -104,7 +104,7 @@ final class AdminOperations {
                 .noneMatch(setting -> setting.key().equals("delete.topic.enable")
                         && setting.value().equals("false"));
         this.verifier = new ReplicaVerifier(peers, image, shareCoordinator);
-        this.deletion = new DeleteRecordsHandler(peers, image, clock);
+        this.deletion = new DeleteRecordsHandler(peers, calls);
         this.logDirs = new DescribeLogDirsHandler(peers, image);
         this.logDirMoves = new AlterReplicaLogDirsHandler(peers, image);
         this.traffic = new DescribeTrafficHandler(peers, image);

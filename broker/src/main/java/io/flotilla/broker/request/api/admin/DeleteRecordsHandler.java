@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.admin;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
@@ -9,7 +10,6 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StatusErrors;
@@ -22,26 +22,15 @@ import io.flotilla.proto.v1.RecordsToDelete;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 
 /** Handles DeleteRecords by forwarding each partition to its leader. Thread-safe. */
-final class DeleteRecordsHandler {
+record DeleteRecordsHandler(GrpcPeerClient peers, InFlightCalls calls) {
     private static final int PARTITIONS_MAX = 10_000;
     private static final long TIMEOUT_MS_MAX = 30_000;
     /** Round-trip allowance, so that the leader reports a timeout before the call expires. */
     private static final long ROUND_TRIP_MS = 1_000;
 
     private static final long MS = 1_000_000L;
-
-    private final GrpcPeerClient peers;
-    private final Supplier<MetadataImage> image;
-    private final Clock clock;
-
-    DeleteRecordsHandler(GrpcPeerClient peers, Supplier<MetadataImage> image, Clock clock) {
-        this.peers = peers;
-        this.image = image;
-        this.clock = clock;
-    }
 
     /** Errors are reported per partition. */
     CompletionStage<DeleteRecordsResponse> delete(DeleteRecordsRequest request, CallContext caller) {
@@ -51,7 +40,7 @@ final class DeleteRecordsHandler {
                             ErrorCode.INVALID_REQUEST, count + " partitions in one call; send 1 to " + PARTITIONS_MAX)
                     .exception());
         }
-        MetadataImage now = image.get();
+        MetadataImage now = peers.image().get();
         long timeoutMs = timeoutMs(request, caller);
         List<CompletableFuture<DeleteRecordsResult>> results = request.getPartitionsList().stream()
                 .map(entry -> delete(entry, now, timeoutMs))
@@ -65,7 +54,7 @@ final class DeleteRecordsHandler {
         long requested = request.getTimeoutMs() > 0 ? request.getTimeoutMs() : TIMEOUT_MS_MAX;
         long left = caller.deadlineNanos() == Long.MAX_VALUE
                 ? TIMEOUT_MS_MAX
-                : (caller.deadlineNanos() - clock.nanos()) / MS - 2 * ROUND_TRIP_MS;
+                : (caller.deadlineNanos() - peers.clock().nanos()) / MS - 2 * ROUND_TRIP_MS;
         return Math.max(1, Math.min(Math.min(requested, left), TIMEOUT_MS_MAX));
     }
 
@@ -98,8 +87,9 @@ final class DeleteRecordsHandler {
         }
         PartitionId id = new PartitionId(topic.id(), entry.getPartition());
         TrimReplicaRequest trim = trim(entry, id, timeoutMs);
-        return peers.method(ReplicationServiceGrpc.getTrimReplicaMethod())
-                .call(state.leader(), trim, timeoutMs + ROUND_TRIP_MS)
+        var call = peers.method(ReplicationServiceGrpc.getTrimReplicaMethod())
+                .call(state.leader(), trim, timeoutMs + ROUND_TRIP_MS);
+        return calls.failOnMove(new InFlightCalls.Target(state.leader(), List.of(id)), call)
                 .handle((response, failure) -> failure == null
                         ? result(entry)
                                 .setLowWatermark(response.getLowWatermark())

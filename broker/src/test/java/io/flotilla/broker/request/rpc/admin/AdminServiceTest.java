@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.metadata.Cluster;
 import io.flotilla.broker.membership.metadata.MetadataStage;
@@ -92,6 +93,7 @@ public class AdminServiceTest {
                     forwarded,
                     new RevisionWaiter(stage.applied(), loop, loop),
                     new GrpcPeerClient(channels, () -> threeBrokers(), loop),
+                    new InFlightCalls(() -> threeBrokers()),
                     () -> threeBrokers(),
                     new StaticBrokerConfig(
                             1,
