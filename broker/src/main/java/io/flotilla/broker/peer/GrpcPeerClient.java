@@ -18,6 +18,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -63,6 +64,11 @@ public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> imag
             });
             return observer.result;
         };
+    }
+
+    /** Tells any thread whether the client call that this thread is serving has been cancelled. */
+    public static BooleanSupplier callerCancelled() {
+        return Context.current()::isCancelled;
     }
 
     /** The time until the caller's deadline: at least 1 ms, and 5 minutes if it has none. */

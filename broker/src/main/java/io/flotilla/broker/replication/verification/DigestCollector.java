@@ -8,19 +8,19 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
-import io.grpc.Context;
-import io.grpc.Status;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 
 /**
  * Collects digests of the committed range that all replicas of a partition hold. If the ranges of the first round
  * differ, a second round digests their intersection. Thread-safe.
  *
- * @param request no round starts once it is cancelled
+ * @param cancelled no round starts once it is true
  */
-record DigestCollector(GrpcPeerClient peers, Context request) {
+record DigestCollector(GrpcPeerClient peers, BooleanSupplier cancelled) {
 
     /** If the replica could not be read, its digest holds the error. */
     record BrokerDigest(int brokerId, DigestReplicaResponse digest) {
@@ -84,8 +84,8 @@ record DigestCollector(GrpcPeerClient peers, Context request) {
 
     private CompletableFuture<List<BrokerDigest>> round(
             List<Integer> brokers, DigestReplicaRequest params, long timeoutMs) {
-        if (request.isCancelled()) {
-            return CompletableFuture.failedFuture(Status.CANCELLED.asException());
+        if (cancelled.getAsBoolean()) {
+            return CompletableFuture.failedFuture(new CancellationException());
         }
         return CompletableFutures.allAsList(brokers.stream()
                 .map(broker -> peers.method(ReplicationServiceGrpc.getDigestReplicaMethod())

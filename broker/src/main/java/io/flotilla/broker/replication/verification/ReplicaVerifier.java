@@ -17,7 +17,6 @@ import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.ReplicaDigest;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import io.flotilla.proto.v1.VerifyReplicasResponse;
-import io.grpc.Context;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +43,8 @@ public record ReplicaVerifier(
         List<Integer> partitions = request.getPartitionsCount() > 0
                 ? request.getPartitionsList()
                 : IntStream.range(0, topic.partitions().size()).boxed().toList();
-        var digests = new ComparableDigests(new DigestCollector(peers, Context.current()), shareCoordinator);
+        var digests =
+                new ComparableDigests(new DigestCollector(peers, GrpcPeerClient.callerCancelled()), shareCoordinator);
         List<CompletableFuture<List<ReplicaDigest>>> comparisons = new ArrayList<>();
         for (int number : partitions) {
             PartitionState state = topic.partition(number).orElse(null);

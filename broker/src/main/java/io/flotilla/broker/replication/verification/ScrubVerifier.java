@@ -15,7 +15,6 @@ import io.flotilla.proto.internal.v1.CompareReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
-import io.grpc.Context;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -49,7 +48,7 @@ public final class ScrubVerifier implements ReplicaComparator {
             Supplier<MetadataImage> image,
             Function<PartitionId, Optional<Partition>> local) {
         this.brokerId = brokerId;
-        this.digests = new DigestCollector(peers, Context.ROOT);
+        this.digests = new DigestCollector(peers, () -> false);
         this.image = image;
         this.local = local;
     }
