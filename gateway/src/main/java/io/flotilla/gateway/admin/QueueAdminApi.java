@@ -15,6 +15,7 @@ import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.v1.AlterQueueRequest;
@@ -80,7 +81,7 @@ public final class QueueAdminApi {
         return context.topics().latestImage(withDeadline(caller)).handle((latest, failure) -> {
             MetadataImage image = context.image().get();
             if (failure != null && image.revision() <= 0) {
-                throw QueueCall.cause(failure).exception();
+                throw StatusErrors.ofFailure(failure).exception();
             }
             ListQueuesResponse.Builder response = ListQueuesResponse.newBuilder();
             for (TopicImage topic : image.topics().byName().values()) {

@@ -96,7 +96,7 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                         .named(name)
                         .filter(Queues::isQueue)
                         .orElseThrow(() -> failure != null
-                                ? cause(failure).exception()
+                                ? StatusErrors.ofFailure(failure).exception()
                                 : error(
                                         ErrorCode.RESOURCE_NOT_FOUND,
                                         "there is no queue '" + name + "'; see flotilla queues --list")));
@@ -119,7 +119,7 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
 
     /** Calls the supplier, and completes, on the {@link #loop}. */
     <T> CompletableFuture<T> retry(String awaited, Supplier<CompletableFuture<T>> request) {
-        return new Retrier(context, loop(), caller.deadlineNanos(), () -> false).call(awaited, request);
+        return new Retrier(context, loop(), caller.deadlineNanos(), code -> false).call(awaited, request);
     }
 
     CompletableFuture<ShareResponse> toCoordinator(String group, ShareRequest.Builder request) {
@@ -280,21 +280,18 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
     }
 
     static <T> CompletableFuture<T> recover(CompletableFuture<T> result, ErrorCode expected, T fallback) {
-        return result.exceptionallyCompose(failure -> cause(failure).code() == expected
-                ? CompletableFuture.completedFuture(fallback)
-                : CompletableFuture.failedFuture(failure));
+        return result.exceptionallyCompose(
+                failure -> StatusErrors.ofFailure(failure).code() == expected
+                        ? CompletableFuture.completedFuture(fallback)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** For the steps that follow a change: their failure must not claim that nothing was applied. */
     static <T> CompletableFuture<T> partlyApplied(CompletableFuture<T> steps) {
         return steps.exceptionally(failure -> {
-            FlotillaError error = cause(failure);
+            FlotillaError error = StatusErrors.ofFailure(failure);
             throw FlotillaError.unknown(error.code(), error.message()).exception();
         });
-    }
-
-    static FlotillaError cause(Throwable failure) {
-        return StatusErrors.ofFailure(failure);
     }
 
     static void throwIfSet(io.flotilla.proto.v1.Error error) {

@@ -12,6 +12,7 @@ import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ResetShareState;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
@@ -104,11 +105,12 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
     /** A reset of no partitions changes nothing, but fails for a consumer group and at the coordinator's limits. */
     private CompletableFuture<Void> checkGroup(String group) {
         return call.toCoordinator(group, ShareRequest.newBuilder().setReset(ResetShareState.getDefaultInstance()))
-                .exceptionally(failure -> switch (QueueCall.cause(failure).code()) {
-                    case NON_EMPTY_GROUP -> ShareResponse.getDefaultInstance(); // workers may start first
-                    case INCONSISTENT_GROUP_PROTOCOL -> throw taken("'" + group + "' is a consumer group");
-                    default -> throw QueueCall.cause(failure).exception();
-                })
+                .exceptionally(
+                        failure -> switch (StatusErrors.ofFailure(failure).code()) {
+                            case NON_EMPTY_GROUP -> ShareResponse.getDefaultInstance(); // workers may start first
+                            case INCONSISTENT_GROUP_PROTOCOL -> throw taken("'" + group + "' is a consumer group");
+                            default -> throw StatusErrors.ofFailure(failure).exception();
+                        })
                 .thenCompose(usable -> call.stored(group))
                 .thenAccept(stored -> {
                     if (call.image().topics().named(group).isEmpty() && call.readsOtherTopics(group, stored)) {

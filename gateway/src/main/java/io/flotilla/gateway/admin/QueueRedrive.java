@@ -12,6 +12,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AcquireRecords;
 import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
@@ -107,7 +108,7 @@ final class QueueRedrive {
         lease.release();
         return undo(kept).thenApply(returned -> {
             if (failure != null && response.getRedriven() == 0) {
-                throw QueueCall.cause(failure).exception();
+                throw StatusErrors.ofFailure(failure).exception();
             }
             return response.build();
         });

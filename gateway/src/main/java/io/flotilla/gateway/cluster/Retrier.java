@@ -7,16 +7,16 @@ import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Repeats requests to coordinators while they fail with a retriable error. Thread-safe.
  *
- * @param cancelled checked before each retry
+ * @param giveUp checked before each retry, with the last error
  */
-public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNanos, BooleanSupplier cancelled) {
+public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNanos, Predicate<ErrorCode> giveUp) {
     /** Starts low, because a transaction often waits for the markers of the one before it. */
     private static final Backoff.Limits BACKOFF = new Backoff.Limits(2, 250);
 
@@ -74,7 +74,7 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
                     || error.code() == ErrorCode.UNSTABLE_OFFSET_COMMIT;
             retry.onFailure(awaitsMarkers ? error.withRetryAfterMs(0) : error);
             long nowNanos = context.clock().nanos();
-            if (!error.code().mayPass() || cancelled.getAsBoolean()) {
+            if (!error.code().mayPass() || giveUp.test(error.code())) {
                 fail(retry.finalError(FlotillaError.notApplied(error.code(), error.message()))); // drops a peer's hint
             } else if (retry.hasTimeToRetry(nowNanos)) {
                 loop.after(retry.waitNanos(nowNanos), this::send);

@@ -302,7 +302,7 @@ public final class KvApi {
                         context,
                         context.loop(calls.getAndIncrement()),
                         nowNanos + leftNanos,
-                        () -> cancelled.getAsBoolean()
+                        code -> cancelled.getAsBoolean()
                                 || context.controllerLost().getAsBoolean())
                 .call("the key-value store", attempt);
     }

@@ -8,6 +8,7 @@ import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.gateway.consume.AckToken;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
@@ -89,11 +90,15 @@ public final class PendingTransact {
         this.timeoutMs = request.getTimeoutMs() == 0 ? TIMEOUT_MS_DEFAULT : request.getTimeoutMs();
         this.caller =
                 OrderedSession.withMargin(caller, nowNanos).until(nowNanos + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
-        this.retrier = new Retrier(
-                context,
-                context.loop(number),
-                this.caller.deadlineNanos(),
-                () -> abort.isCancelled() || context.controllerLost().getAsBoolean());
+        this.retrier = new Retrier(context, context.loop(number), this.caller.deadlineNanos(), this::givesUp);
+    }
+
+    /** A broker without a controller cannot learn of a new coordinator, but it can wait for a busy one. */
+    private boolean givesUp(ErrorCode code) {
+        boolean busy = code == ErrorCode.CONCURRENT_TRANSACTIONS
+                || code == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+                || code == ErrorCode.OVERLOADED;
+        return abort.isCancelled() || (!busy && context.controllerLost().getAsBoolean());
     }
 
     /** Completes on any thread, or fails with a FlotillaException. */
@@ -227,7 +232,7 @@ public final class PendingTransact {
                         abort.cancel();
                         long deadlineNanos = context.clock().nanos() + ABORT_NANOS;
                         var unused = end(
-                                new Retrier(context, retrier.loop(), deadlineNanos, () -> false),
+                                new Retrier(context, retrier.loop(), deadlineNanos, code -> false),
                                 producer,
                                 sequence,
                                 false);

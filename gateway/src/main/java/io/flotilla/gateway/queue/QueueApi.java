@@ -188,7 +188,7 @@ public final class QueueApi {
             }
         }
         batches.values().forEach(batch -> batch.records.setDeferrable(deferrable));
-        var retrier = new Retrier(context, loop, deadlineNanos(caller), () -> false);
+        var retrier = new Retrier(context, loop, deadlineNanos(caller), code -> false);
         List<CompletableFuture<Batch>> sent = new ArrayList<>();
         batches.values()
                 .forEach(batch -> sent.add(send(group, batch, retrier, caller).handle((response, failure) -> {

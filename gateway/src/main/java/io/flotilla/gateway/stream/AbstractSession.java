@@ -116,7 +116,7 @@ public abstract class AbstractSession<R> implements StreamSession {
 
     /** Retries for {@link Limits#TIMEOUT_MS} from now, or until the stream ends. */
     public final Retrier retrier() {
-        return new Retrier(context, loop, context.clock().nanos() + Limits.TIMEOUT_NANOS, () -> closed);
+        return new Retrier(context, loop, context.clock().nanos() + Limits.TIMEOUT_NANOS, code -> closed);
     }
 
     /** Looks up a topic that must exist for as long as the stream does, and continues on the loop. */

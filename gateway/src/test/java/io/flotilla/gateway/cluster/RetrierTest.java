@@ -23,7 +23,7 @@ class RetrierTest {
             new GatewayContext(null, null, null, null, null, null, List.of(loop), null, loop, () -> new UUID(0, 0));
     private final List<CompletableFuture<AcknowledgeResponse>> attempts = new ArrayList<>();
     private final CompletableFuture<AcknowledgeResponse> result = new Retrier(
-                    context, loop, TimeUnit.SECONDS.toNanos(5), () -> false)
+                    context, loop, TimeUnit.SECONDS.toNanos(5), code -> false)
             .call("the leader", () -> {
                 var attempt = new CompletableFuture<AcknowledgeResponse>();
                 attempts.add(attempt);

@@ -122,6 +122,19 @@ class TransactApiTest implements TransactAttempts {
     }
 
     @Test
+    void withoutAControllerABusyCoordinatorIsRetriedButASilentOneIsNot() {
+        gateway.controllerLost = true;
+        PendingTransact call = transact(1, 1);
+        reject(FlotillaError.notApplied(ErrorCode.CONCURRENT_TRANSACTIONS, "markers are pending"));
+        reject(LOADING);
+        assertThat(requests).containsExactly("begin", "begin", "begin");
+
+        reject(LOST);
+
+        assertFailed(call, ErrorCode.REQUEST_TIMED_OUT, Outcome.NOT_APPLIED);
+    }
+
+    @Test
     void aCancelledCallAbortsAndLeavesNoTimer() {
         gateway.elect(-1);
         PendingTransact call = transact(1, 1);
