@@ -7,10 +7,9 @@ import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.loop.ClientLoop;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.rpc.AdminCalls;
-import io.flotilla.client.internal.rpc.GroupCalls;
-import io.flotilla.client.internal.rpc.QuorumCalls;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterConfigsResponse;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
@@ -24,12 +23,14 @@ import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResult;
 import io.flotilla.proto.v1.DescribeFeaturesRequest;
+import io.flotilla.proto.v1.DescribeQuorumRequest;
 import io.flotilla.proto.v1.ElectLeadersRequest;
 import io.flotilla.proto.v1.ElectLeadersResponse;
 import io.flotilla.proto.v1.ExplainPartitionRequest;
 import io.flotilla.proto.v1.ListPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeResponse;
+import io.flotilla.proto.v1.MetadataServiceGrpc;
 import io.flotilla.proto.v1.RebalanceRequest;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TopicRef;
@@ -40,6 +41,7 @@ import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -82,8 +84,8 @@ public final class Admin implements AutoCloseable {
                 new AdminCalls.Timeouts(config.apiTimeoutMs(), client.requestTimeoutMs(), client.retryBackoff()),
                 ClientWiring.clock(),
                 ClientWiring.random());
-        this.quorum = new QuorumAdmin(new QuorumCalls(calls), ClientWiring.clock());
-        this.groups = new GroupAdmin(new GroupCalls(calls));
+        this.quorum = new QuorumAdmin(calls, ClientWiring.clock());
+        this.groups = new GroupAdmin(calls);
         this.shareGroups = new ShareGroupAdmin(calls);
         this.queues = new QueueAdmin(calls);
         this.logDirs = new LogDirAdmin(calls);
@@ -135,11 +137,14 @@ public final class Admin implements AutoCloseable {
     }
 
     private List<TopicResult> createTopics(Collection<NewTopic> topics, boolean validateOnly) {
-        CreateTopicsResponse response = calls.createTopics(CreateTopicsRequest.newBuilder()
-                .addAllTopics(topics.stream().map(AdminMessages::message).toList())
-                .setValidateOnly(validateOnly)
-                .setRequestId(requestId())
-                .build());
+        CreateTopicsResponse response = calls.call(
+                AdminServiceGrpc.getCreateTopicsMethod(),
+                CreateTopicsRequest.newBuilder()
+                        .addAllTopics(
+                                topics.stream().map(AdminMessages::message).toList())
+                        .setValidateOnly(validateOnly)
+                        .setRequestId(requestId())
+                        .build());
         observeRevision(response.getRevision());
         return response.getResultsList().stream().map(AdminMessages::result).toList();
     }
@@ -148,12 +153,15 @@ public final class Admin implements AutoCloseable {
      * Permanently deletes topics and their records. Each succeeds or fails independently; results are in request order.
      */
     public List<TopicResult> deleteTopics(Collection<String> topics) {
-        DeleteTopicsResponse response = calls.deleteTopics(DeleteTopicsRequest.newBuilder()
-                .addAllTopics(topics.stream()
-                        .map(name -> TopicToDelete.newBuilder().setName(name).build())
-                        .toList())
-                .setRequestId(requestId())
-                .build());
+        DeleteTopicsResponse response = calls.call(
+                AdminServiceGrpc.getDeleteTopicsMethod(),
+                DeleteTopicsRequest.newBuilder()
+                        .addAllTopics(topics.stream()
+                                .map(name ->
+                                        TopicToDelete.newBuilder().setName(name).build())
+                                .toList())
+                        .setRequestId(requestId())
+                        .build());
         observeRevision(response.getRevision());
         return response.getResultsList().stream().map(AdminMessages::result).toList();
     }
@@ -163,7 +171,10 @@ public final class Admin implements AutoCloseable {
      * independently; results are in partition order.
      */
     public List<DeletedRecords> deleteRecords(Map<TopicPartition, Long> beforeOffsets) {
-        return calls.deleteRecords(OperationMessages.deletion(beforeOffsets)).getResultsList().stream()
+        return calls
+                .call(AdminServiceGrpc.getDeleteRecordsMethod(), OperationMessages.deletion(beforeOffsets))
+                .getResultsList()
+                .stream()
                 .map(OperationMessages::result)
                 .toList();
     }
@@ -183,8 +194,9 @@ public final class Admin implements AutoCloseable {
     }
 
     private List<ElectionOutcome> elect(ElectLeadersRequest.Builder request) {
-        ElectLeadersResponse response =
-                calls.electLeaders(request.setRequestId(requestId()).build());
+        ElectLeadersResponse response = calls.call(
+                AdminServiceGrpc.getElectLeadersMethod(),
+                request.setRequestId(requestId()).build());
         observeRevision(response.getRevision());
         return response.getResultsList().stream()
                 .map(OperationMessages::outcome)
@@ -210,7 +222,7 @@ public final class Admin implements AutoCloseable {
         new TreeMap<>(changes)
                 .forEach((resource, resourceChanges) ->
                         request.addAlterations(OperationMessages.message(resource, resourceChanges)));
-        AlterConfigsResponse response = calls.alterConfigs(request.build());
+        AlterConfigsResponse response = calls.call(AdminServiceGrpc.getAlterConfigsMethod(), request.build());
         observeRevision(response.getRevision());
         return response.getResultsList().stream().map(OperationMessages::result).toList();
     }
@@ -229,8 +241,11 @@ public final class Admin implements AutoCloseable {
         boolean ofBroker = resource.type() == ConfigResource.Type.BROKER
                 && !resource.name().isEmpty();
         DescribeConfigsResult result = (ofBroker
-                        ? calls.describeConfigs(AdminMessages.endpoint(describeCluster(), resource.name()), request)
-                        : calls.describeConfigs(request))
+                        ? calls.call(
+                                AdminServiceGrpc.getDescribeConfigsMethod(),
+                                request,
+                                Optional.of(AdminMessages.endpoint(describeCluster(), resource.name())))
+                        : calls.call(AdminServiceGrpc.getDescribeConfigsMethod(), request))
                 .getResults(0);
         if (result.hasError()) {
             throw Errors.ofMessage(result.getError()).exception();
@@ -240,10 +255,13 @@ public final class Admin implements AutoCloseable {
 
     /** Adds partitions to at most 1,000 topics. Each succeeds or fails independently; results are in request order. */
     public List<OperationResult<String>> createPartitions(Collection<NewPartitions> topics) {
-        CreatePartitionsResponse response = calls.createPartitions(CreatePartitionsRequest.newBuilder()
-                .addAllTopics(topics.stream().map(OperationMessages::message).toList())
-                .setRequestId(requestId())
-                .build());
+        CreatePartitionsResponse response = calls.call(
+                AdminServiceGrpc.getCreatePartitionsMethod(),
+                CreatePartitionsRequest.newBuilder()
+                        .addAllTopics(
+                                topics.stream().map(OperationMessages::message).toList())
+                        .setRequestId(requestId())
+                        .build());
         observeRevision(response.getRevision());
         return response.getResultsList().stream().map(OperationMessages::result).toList();
     }
@@ -255,8 +273,9 @@ public final class Admin implements AutoCloseable {
      */
     public List<OperationResult<TopicPartition>> alterPartitionReassignments(
             Map<TopicPartition, List<Integer>> targets) {
-        AlterPartitionReassignmentsResponse response =
-                calls.alterReassignments(AlterPartitionReassignmentsRequest.newBuilder()
+        AlterPartitionReassignmentsResponse response = calls.call(
+                AdminServiceGrpc.getAlterPartitionReassignmentsMethod(),
+                AlterPartitionReassignmentsRequest.newBuilder()
                         .addAllReassignments(OperationMessages.message(targets))
                         .setRequestId(requestId())
                         .build());
@@ -270,10 +289,12 @@ public final class Admin implements AutoCloseable {
      * @param drain the brokers to cordon and to move all replicas off; may be empty
      */
     public void rebalance(Collection<Integer> drain) {
-        observeRevision(calls.rebalance(RebalanceRequest.newBuilder()
-                        .addAllDrainBrokerIds(drain)
-                        .setRequestId(requestId())
-                        .build())
+        observeRevision(calls.call(
+                        AdminServiceGrpc.getRebalanceMethod(),
+                        RebalanceRequest.newBuilder()
+                                .addAllDrainBrokerIds(drain)
+                                .setRequestId(requestId())
+                                .build())
                 .getRevision());
     }
 
@@ -285,19 +306,23 @@ public final class Admin implements AutoCloseable {
      *     replica
      */
     public void unregisterBroker(int brokerId) {
-        observeRevision(calls.unregisterBroker(UnregisterBrokerRequest.newBuilder()
-                        .setBrokerId(brokerId)
-                        .setRequestId(requestId())
-                        .build())
+        observeRevision(calls.call(
+                        AdminServiceGrpc.getUnregisterBrokerMethod(),
+                        UnregisterBrokerRequest.newBuilder()
+                                .setBrokerId(brokerId)
+                                .setRequestId(requestId())
+                                .build())
                 .getRevision());
     }
 
     /** Returns all ongoing reassignments, sorted by topic and partition. */
     public List<PartitionReassignment> listPartitionReassignments() {
         return calls
-                .listReassignments(ListPartitionReassignmentsRequest.newBuilder()
-                        .setMinRevision(revision.get())
-                        .build())
+                .call(
+                        AdminServiceGrpc.getListPartitionReassignmentsMethod(),
+                        ListPartitionReassignmentsRequest.newBuilder()
+                                .setMinRevision(revision.get())
+                                .build())
                 .getReassignmentsList()
                 .stream()
                 .map(OperationMessages::reassignment)
@@ -310,17 +335,21 @@ public final class Admin implements AutoCloseable {
      * @throws FlotillaException UNKNOWN_TOPIC_OR_PARTITION if the partition does not exist
      */
     public PartitionExplanation explainPartition(TopicPartition partition) {
-        return OperationMessages.explanation(calls.explainPartition(ExplainPartitionRequest.newBuilder()
-                .setTopic(partition.topic())
-                .setPartition(partition.partition())
-                .build()));
+        return OperationMessages.explanation(calls.call(
+                AdminServiceGrpc.getExplainPartitionMethod(),
+                ExplainPartitionRequest.newBuilder()
+                        .setTopic(partition.topic())
+                        .setPartition(partition.partition())
+                        .build()));
     }
 
     /** Returns the cluster's feature level. */
     public FeatureDescription describeFeatures() {
-        return OperationMessages.features(calls.describeFeatures(DescribeFeaturesRequest.newBuilder()
-                .setMinRevision(revision.get())
-                .build()));
+        return OperationMessages.features(calls.call(
+                AdminServiceGrpc.getDescribeFeaturesMethod(),
+                DescribeFeaturesRequest.newBuilder()
+                        .setMinRevision(revision.get())
+                        .build()));
     }
 
     /**
@@ -331,10 +360,12 @@ public final class Admin implements AutoCloseable {
      * @throws FlotillaException FEATURE_UPDATE_FAILED if a broker does not support the level
      */
     public int upgradeFeatures(int level) {
-        UpdateFeaturesResponse response = calls.updateFeatures(UpdateFeaturesRequest.newBuilder()
-                .setLevel(level)
-                .setRequestId(requestId())
-                .build());
+        UpdateFeaturesResponse response = calls.call(
+                AdminServiceGrpc.getUpdateFeaturesMethod(),
+                UpdateFeaturesRequest.newBuilder()
+                        .setLevel(level)
+                        .setRequestId(requestId())
+                        .build());
         observeRevision(response.getRevision());
         if (response.hasError()) {
             throw Errors.ofMessage(response.getError()).exception();
@@ -427,7 +458,8 @@ public final class Admin implements AutoCloseable {
 
     /** Describes the metadata quorum. Requires a reachable active controller. */
     public QuorumDescription describeQuorum() {
-        return AdminMessages.quorum(calls.describeQuorum());
+        return AdminMessages.quorum(
+                calls.call(MetadataServiceGrpc.getDescribeQuorumMethod(), DescribeQuorumRequest.getDefaultInstance()));
     }
 
     /** Looks up an offset for each partition; -1 if no record matches. */

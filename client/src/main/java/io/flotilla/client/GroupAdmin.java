@@ -1,9 +1,13 @@
 package io.flotilla.client;
 
-import io.flotilla.client.internal.rpc.GroupCalls;
+import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.DeleteGroupsRequest;
 import io.flotilla.proto.v1.DescribeGroupsRequest;
+import io.flotilla.proto.v1.DescribeGroupsResponse;
+import io.flotilla.proto.v1.GroupDescription;
+import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.OffsetToReset;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
@@ -11,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -24,9 +29,9 @@ import java.util.TreeSet;
 public final class GroupAdmin {
     private static final int GROUPS_PER_CALL = 1_000;
 
-    private final GroupCalls calls;
+    private final AdminCalls calls;
 
-    GroupAdmin(GroupCalls calls) {
+    GroupAdmin(AdminCalls calls) {
         this.calls = calls;
     }
 
@@ -36,10 +41,12 @@ public final class GroupAdmin {
      * @param states the states to include; empty means all
      */
     public ConsumerGroupListings listConsumerGroups(Collection<ConsumerGroupState> states) {
-        return GroupAdminMessages.listings(calls.list(ListGroupsRequest.newBuilder()
-                .addAllStates(new TreeSet<>(states)
-                        .stream().map(GroupAdminMessages::message).toList())
-                .build()));
+        return GroupAdminMessages.listings(calls.call(
+                GroupsServiceGrpc.getListGroupsMethod(),
+                ListGroupsRequest.newBuilder()
+                        .addAllStates(new TreeSet<>(states)
+                                .stream().map(GroupAdminMessages::message).toList())
+                        .build()));
     }
 
     /**
@@ -62,7 +69,7 @@ public final class GroupAdmin {
                     .addAllGroups(chunk)
                     .setWithLag(withLag)
                     .build();
-            calls.describe(request).getGroupsList().stream()
+            calls.call(GroupsServiceGrpc.getDescribeGroupsMethod(), request).getGroupsList().stream()
                     .map(GroupAdminMessages::description)
                     .forEach(described::add);
         }
@@ -76,7 +83,12 @@ public final class GroupAdmin {
     public List<OperationResult<String>> deleteConsumerGroups(Collection<String> groups) {
         List<OperationResult<String>> results = new ArrayList<>();
         for (List<String> chunk : chunks(groups)) {
-            calls.delete(DeleteGroupsRequest.newBuilder().addAllGroups(chunk).build()).getResultsList().stream()
+            calls
+                    .call(
+                            GroupsServiceGrpc.getDeleteGroupsMethod(),
+                            DeleteGroupsRequest.newBuilder().addAllGroups(chunk).build())
+                    .getResultsList()
+                    .stream()
                     .map(GroupAdminMessages::result)
                     .forEach(results::add);
         }
@@ -90,7 +102,7 @@ public final class GroupAdmin {
      * @throws FlotillaException GROUP_ID_NOT_FOUND when there is no such group
      */
     public SortedMap<TopicPartition, CommittedOffset> listConsumerGroupOffsets(String group) {
-        return GroupAdminMessages.description(calls.describe(group)).offsets();
+        return GroupAdminMessages.description(describeOne(group)).offsets();
     }
 
     /**
@@ -124,7 +136,7 @@ public final class GroupAdmin {
     }
 
     private List<OperationResult<TopicPartition>> reset(ResetOffsetsRequest.Builder request) {
-        return calls.reset(request.build()).getResultsList().stream()
+        return calls.call(GroupsServiceGrpc.getResetOffsetsMethod(), request.build()).getResultsList().stream()
                 .map(GroupAdminMessages::result)
                 .toList();
     }
@@ -136,5 +148,17 @@ public final class GroupAdmin {
             chunks.add(all.subList(from, Math.min(all.size(), from + GROUPS_PER_CALL)));
         }
         return chunks;
+    }
+
+    /** Describes one group. Retries while its coordinator is unavailable or loading; throws any other error. */
+    private GroupDescription describeOne(String group) {
+        DescribeGroupsResponse described = calls.call(
+                GroupsServiceGrpc.getDescribeGroupsMethod(),
+                DescribeGroupsRequest.newBuilder().addGroups(group).build(),
+                Optional.empty(),
+                response -> Optional.of(response.getGroups(0))
+                        .filter(GroupDescription::hasError)
+                        .map(failed -> Errors.ofMessage(failed.getError())));
+        return described.getGroups(0);
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.client;
 
 import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
 import io.flotilla.proto.v1.AlterReplicaLogDirsResponse;
 import io.flotilla.proto.v1.ReplicaLogDir;
@@ -27,7 +28,8 @@ public final class LogDirAdmin {
      * @param topics the topics whose logs are listed; empty means all
      */
     public List<BrokerLogDirs> describe(Collection<Integer> brokers, Collection<String> topics) {
-        return AdminMessages.logDirs(calls.describeLogDirs(AdminMessages.logDirsOf(brokers, topics)));
+        return AdminMessages.logDirs(
+                calls.call(AdminServiceGrpc.getDescribeLogDirsMethod(), AdminMessages.logDirsOf(brokers, topics)));
     }
 
     /**
@@ -45,7 +47,8 @@ public final class LogDirAdmin {
                         .setPartition(replica.partition().partition())
                         .setBrokerId(replica.brokerId())
                         .setPath(path)));
-        AlterReplicaLogDirsResponse response = calls.alterReplicaLogDirs(request.build());
+        AlterReplicaLogDirsResponse response =
+                calls.call(AdminServiceGrpc.getAlterReplicaLogDirsMethod(), request.build());
         return response.getResultsList().stream().map(LogDirAdmin::result).toList();
     }
 

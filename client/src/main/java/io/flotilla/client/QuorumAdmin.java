@@ -1,12 +1,13 @@
 package io.flotilla.client;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.client.internal.rpc.QuorumCalls;
+import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.AddControllerRequest;
 import io.flotilla.proto.v1.AddControllerResponse;
+import io.flotilla.proto.v1.QuorumAdminServiceGrpc;
 import io.flotilla.proto.v1.QuorumChangeState;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.proto.v1.RemoveControllerRequest;
@@ -28,10 +29,10 @@ import java.util.function.Supplier;
  * may still complete.
  */
 public final class QuorumAdmin {
-    private final QuorumCalls calls;
+    private final AdminCalls calls;
     private final Clock clock;
 
-    QuorumAdmin(QuorumCalls calls, Clock clock) {
+    QuorumAdmin(AdminCalls calls, Clock clock) {
         this.calls = calls;
         this.clock = clock;
     }
@@ -60,7 +61,7 @@ public final class QuorumAdmin {
                 .setRequestId(requestId())
                 .build();
         return await(patience, QuorumAdmin::describeVoters, () -> {
-            AddControllerResponse response = calls.add(request);
+            AddControllerResponse response = calls.call(QuorumAdminServiceGrpc.getAddControllerMethod(), request);
             return step(response.getState(), response.getDetail(), response.getVotersList());
         });
     }
@@ -72,7 +73,7 @@ public final class QuorumAdmin {
                 .setRequestId(requestId())
                 .build();
         return await(patience, QuorumAdmin::describeVoters, () -> {
-            RemoveControllerResponse response = calls.remove(request);
+            RemoveControllerResponse response = calls.call(QuorumAdminServiceGrpc.getRemoveControllerMethod(), request);
             return step(response.getState(), response.getDetail(), response.getVotersList());
         });
     }
@@ -84,7 +85,8 @@ public final class QuorumAdmin {
                 .setRequestId(requestId())
                 .build();
         return await(patience, voters -> "node " + nodeId + " is the leader", () -> {
-            TransferLeadershipResponse response = calls.transfer(request);
+            TransferLeadershipResponse response =
+                    calls.call(QuorumAdminServiceGrpc.getTransferLeadershipMethod(), request);
             return step(response.getState(), response.getDetail(), response.getVotersList());
         });
     }

@@ -2,6 +2,7 @@ package io.flotilla.client;
 
 import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.VerifyReplicasRequest;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -59,8 +60,9 @@ final class ReplicaDigests {
     /** Digests one chunk. Returns the next start offset of each partition that has more data. */
     private Map<Integer, Long> digestChunk(VerifyReplicasRequest.Builder request) {
         Map<Integer, Long> rest = new TreeMap<>();
-        for (io.flotilla.proto.v1.ReplicaDigest message :
-                calls.verifyReplicas(request.build()).getDigestsList()) {
+        for (io.flotilla.proto.v1.ReplicaDigest message : calls.call(
+                        AdminServiceGrpc.getVerifyReplicasMethod(), request.build())
+                .getDigestsList()) {
             chunks.computeIfAbsent(List.of(message.getPartition(), message.getBrokerId()), replica -> new ArrayList<>())
                     .add(AdminMessages.digest(message));
             if (message.getMore() && !message.hasError()) {

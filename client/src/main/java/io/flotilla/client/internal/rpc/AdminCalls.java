@@ -8,47 +8,10 @@ import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.v1.AdminServiceGrpc;
-import io.flotilla.proto.v1.AlterConfigsRequest;
-import io.flotilla.proto.v1.AlterConfigsResponse;
-import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
-import io.flotilla.proto.v1.AlterPartitionReassignmentsResponse;
-import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
-import io.flotilla.proto.v1.AlterReplicaLogDirsResponse;
 import io.flotilla.proto.v1.Broker;
-import io.flotilla.proto.v1.CreatePartitionsRequest;
-import io.flotilla.proto.v1.CreatePartitionsResponse;
-import io.flotilla.proto.v1.CreateTopicsRequest;
-import io.flotilla.proto.v1.CreateTopicsResponse;
-import io.flotilla.proto.v1.DeleteRecordsRequest;
-import io.flotilla.proto.v1.DeleteRecordsResponse;
-import io.flotilla.proto.v1.DeleteTopicsRequest;
-import io.flotilla.proto.v1.DeleteTopicsResponse;
-import io.flotilla.proto.v1.DescribeConfigsRequest;
-import io.flotilla.proto.v1.DescribeConfigsResponse;
-import io.flotilla.proto.v1.DescribeFeaturesRequest;
-import io.flotilla.proto.v1.DescribeFeaturesResponse;
-import io.flotilla.proto.v1.DescribeLogDirsRequest;
-import io.flotilla.proto.v1.DescribeLogDirsResponse;
-import io.flotilla.proto.v1.DescribeQuorumRequest;
-import io.flotilla.proto.v1.DescribeQuorumResponse;
-import io.flotilla.proto.v1.ElectLeadersRequest;
-import io.flotilla.proto.v1.ElectLeadersResponse;
-import io.flotilla.proto.v1.ExplainPartitionRequest;
-import io.flotilla.proto.v1.ExplainPartitionResponse;
-import io.flotilla.proto.v1.ListPartitionReassignmentsRequest;
-import io.flotilla.proto.v1.ListPartitionReassignmentsResponse;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeResponse;
 import io.flotilla.proto.v1.MetadataServiceGrpc;
-import io.flotilla.proto.v1.RebalanceRequest;
-import io.flotilla.proto.v1.RebalanceResponse;
-import io.flotilla.proto.v1.UnregisterBrokerRequest;
-import io.flotilla.proto.v1.UnregisterBrokerResponse;
-import io.flotilla.proto.v1.UpdateFeaturesRequest;
-import io.flotilla.proto.v1.UpdateFeaturesResponse;
-import io.flotilla.proto.v1.VerifyReplicasRequest;
-import io.flotilla.proto.v1.VerifyReplicasResponse;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
@@ -90,34 +53,6 @@ public final class AdminCalls {
         this.brokers = this.bootstrap;
     }
 
-    public CreateTopicsResponse createTopics(CreateTopicsRequest request) {
-        return call(AdminServiceGrpc.getCreateTopicsMethod(), request);
-    }
-
-    public DeleteTopicsResponse deleteTopics(DeleteTopicsRequest request) {
-        return call(AdminServiceGrpc.getDeleteTopicsMethod(), request);
-    }
-
-    public VerifyReplicasResponse verifyReplicas(VerifyReplicasRequest request) {
-        return call(AdminServiceGrpc.getVerifyReplicasMethod(), request);
-    }
-
-    public DeleteRecordsResponse deleteRecords(DeleteRecordsRequest request) {
-        return call(AdminServiceGrpc.getDeleteRecordsMethod(), request);
-    }
-
-    public DescribeLogDirsResponse describeLogDirs(DescribeLogDirsRequest request) {
-        return call(AdminServiceGrpc.getDescribeLogDirsMethod(), request);
-    }
-
-    public AlterReplicaLogDirsResponse alterReplicaLogDirs(AlterReplicaLogDirsRequest request) {
-        return call(AdminServiceGrpc.getAlterReplicaLogDirsMethod(), request);
-    }
-
-    public DescribeQuorumResponse describeQuorum() {
-        return call(MetadataServiceGrpc.getDescribeQuorumMethod(), DescribeQuorumRequest.getDefaultInstance());
-    }
-
     /** Also remembers the brokers in the response for later calls. */
     public MetadataServiceDescribeResponse describe(MetadataServiceDescribeRequest request) {
         MetadataServiceDescribeResponse response = call(MetadataServiceGrpc.getDescribeMethod(), request);
@@ -132,66 +67,18 @@ public final class AdminCalls {
         return response;
     }
 
-    public ElectLeadersResponse electLeaders(ElectLeadersRequest request) {
-        return call(AdminServiceGrpc.getElectLeadersMethod(), request);
-    }
-
-    public AlterConfigsResponse alterConfigs(AlterConfigsRequest request) {
-        return call(AdminServiceGrpc.getAlterConfigsMethod(), request);
-    }
-
-    public DescribeConfigsResponse describeConfigs(DescribeConfigsRequest request) {
-        return call(AdminServiceGrpc.getDescribeConfigsMethod(), request);
-    }
-
-    /** Sends the request only to this broker. */
-    public DescribeConfigsResponse describeConfigs(Endpoint broker, DescribeConfigsRequest request) {
-        return call(AdminServiceGrpc.getDescribeConfigsMethod(), request, Optional.of(broker));
-    }
-
-    public CreatePartitionsResponse createPartitions(CreatePartitionsRequest request) {
-        return call(AdminServiceGrpc.getCreatePartitionsMethod(), request);
-    }
-
-    public AlterPartitionReassignmentsResponse alterReassignments(AlterPartitionReassignmentsRequest request) {
-        return call(AdminServiceGrpc.getAlterPartitionReassignmentsMethod(), request);
-    }
-
-    public ListPartitionReassignmentsResponse listReassignments(ListPartitionReassignmentsRequest request) {
-        return call(AdminServiceGrpc.getListPartitionReassignmentsMethod(), request);
-    }
-
-    public RebalanceResponse rebalance(RebalanceRequest request) {
-        return call(AdminServiceGrpc.getRebalanceMethod(), request);
-    }
-
-    public UnregisterBrokerResponse unregisterBroker(UnregisterBrokerRequest request) {
-        return call(AdminServiceGrpc.getUnregisterBrokerMethod(), request);
-    }
-
-    public ExplainPartitionResponse explainPartition(ExplainPartitionRequest request) {
-        return call(AdminServiceGrpc.getExplainPartitionMethod(), request);
-    }
-
-    public DescribeFeaturesResponse describeFeatures(DescribeFeaturesRequest request) {
-        return call(AdminServiceGrpc.getDescribeFeaturesMethod(), request);
-    }
-
-    public UpdateFeaturesResponse updateFeatures(UpdateFeaturesRequest request) {
-        return call(AdminServiceGrpc.getUpdateFeaturesMethod(), request);
-    }
-
     /** Makes a call, which must be idempotent. */
     public <Q, A> A call(MethodDescriptor<Q, A> method, Q request) {
         return call(method, request, Optional.empty());
     }
 
-    private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Optional<Endpoint> only) {
+    /** @param only the broker to call, if no other will do */
+    public <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Optional<Endpoint> only) {
         return call(method, request, only, response -> Optional.empty());
     }
 
     /** @param errorIn finds an error inside a response, which is then retried or thrown like that of a failed call */
-    <Q, A> A call(
+    public <Q, A> A call(
             MethodDescriptor<Q, A> method,
             Q request,
             Optional<Endpoint> only,
