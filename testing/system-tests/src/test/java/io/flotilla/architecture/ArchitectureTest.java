@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Checks the import and purity rules on the main classes of all modules. */
 class ArchitectureTest {
-    private static final JavaClasses CLASSES = Reactor.mainClasses();
+    private static JavaClasses classes;
 
     /** Packages that must contain classes, because a rule about an empty package would pass vacuously. */
     private static final List<String> EXPECTED = List.of(
@@ -62,16 +64,27 @@ class ArchitectureTest {
             "io.flotilla.testkit",
             "io.flotilla.cli");
 
+    @BeforeAll
+    static void importClasses() {
+        classes = Reactor.mainClasses();
+    }
+
+    /** They take much of the heap, which later tests in this JVM need. */
+    @AfterAll
+    static void releaseClasses() {
+        classes = null;
+    }
+
     @Test
     void everyPackageWithSourcesIsScanned() {
-        assertThat(Reactor.packagesOf(CLASSES))
+        assertThat(Reactor.packagesOf(classes))
                 .contains("io.flotilla.proto.v1", "io.flotilla.proto.internal.v1")
                 .containsAll(Reactor.sourcePackages());
     }
 
     @Test
     void everyExpectedPackageHasClasses() {
-        assertThat(Reactor.packagesOf(CLASSES)).containsAll(EXPECTED);
+        assertThat(Reactor.packagesOf(classes)).containsAll(EXPECTED);
     }
 
     @Test
@@ -100,96 +113,96 @@ class ArchitectureTest {
 
     @Test
     void packagesAreFreeOfCycles() {
-        ImportRules.NO_PACKAGE_CYCLES.check(CLASSES);
+        ImportRules.NO_PACKAGE_CYCLES.check(classes);
     }
 
     @Test
     void everyClassLivesUnderAKnownRoot() {
-        ImportRules.KNOWN_ROOTS.check(CLASSES);
+        ImportRules.KNOWN_ROOTS.check(classes);
     }
 
     @Test
     void onlyTheKafkaModuleAndLoadGeneratorsImportKafkaClasses() {
-        ImportRules.KAFKA_IN_ONE_MODULE.check(CLASSES);
+        ImportRules.KAFKA_IN_ONE_MODULE.check(classes);
     }
 
     @Test
     void modulesDependOnlyOnLowerLayers() {
-        ImportRules.MODULE_LAYERS.check(CLASSES);
+        ImportRules.MODULE_LAYERS.check(classes);
     }
 
     @Test
     void onePackageImportsRatis() {
-        ImportRules.RATIS_IN_ONE_PACKAGE.check(CLASSES);
+        ImportRules.RATIS_IN_ONE_PACKAGE.check(classes);
     }
 
     @Test
     void onePackageImportsTheMetricsLibrary() {
-        ImportRules.METRICS_IN_ONE_PACKAGE.check(CLASSES);
+        ImportRules.METRICS_IN_ONE_PACKAGE.check(classes);
     }
 
     @Test
     void onlyAdaptersImportGrpc() {
-        ImportRules.GRPC_AT_THE_EDGE.check(CLASSES);
+        ImportRules.GRPC_AT_THE_EDGE.check(classes);
     }
 
     @Test
     void clientAdaptersUseTheRequestLayer() {
-        ImportRules.ADAPTERS_USE_THE_REQUEST_LAYER.check(CLASSES);
+        ImportRules.ADAPTERS_USE_THE_REQUEST_LAYER.check(classes);
     }
 
     @Test
     void storageIsIndependentOfTheRestOfTheBroker() {
-        ImportRules.STORAGE_IS_INDEPENDENT.check(CLASSES);
+        ImportRules.STORAGE_IS_INDEPENDENT.check(classes);
     }
 
     @Test
     void coordinatorRuntimeImportsNoSpecificCoordinator() {
-        ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE.check(CLASSES);
+        ImportRules.COORDINATOR_RUNTIME_KNOWS_NO_FEATURE.check(classes);
     }
 
     @Test
     void onlyTheDiskImplementationAndListedPackagesAccessFiles() {
-        ImportRules.FILES_BEHIND_THE_DISK_PORT.check(CLASSES);
+        ImportRules.FILES_BEHIND_THE_DISK_PORT.check(classes);
     }
 
     @Test
     void onlyWiringClassesAndApplicationsCreateThreads() {
-        ImportRules.THREADS_FROM_WIRING.check(CLASSES);
+        ImportRules.THREADS_FROM_WIRING.check(classes);
     }
 
     @Test
     void onlySystemClockReadsTheMachinesClock() {
-        ImportRules.TIME_FROM_THE_CLOCK_PORT.check(CLASSES);
+        ImportRules.TIME_FROM_THE_CLOCK_PORT.check(classes);
     }
 
     @Test
     void metadataIsrAndLogClassesImportNoProtobufTypes() {
-        ImportRules.GENERATED_TYPES_STAY_OUT.check(CLASSES);
+        ImportRules.GENERATED_TYPES_STAY_OUT.check(classes);
     }
 
     @Test
     void onlyCommandsPrintToStdout() {
-        ImportRules.STDOUT_ONLY_IN_COMMANDS.check(CLASSES);
+        ImportRules.STDOUT_ONLY_IN_COMMANDS.check(classes);
     }
 
     @Test
     void pureCodeUsesOnlyAllowedTypes() {
-        PurityRules.ONLY_ALLOWED_TYPES.check(CLASSES);
+        PurityRules.ONLY_ALLOWED_TYPES.check(classes);
     }
 
     @Test
     void pureCodeHasNoSynchronizedMethods() {
-        PurityRules.NO_SYNCHRONIZED_METHODS.check(CLASSES);
+        PurityRules.NO_SYNCHRONIZED_METHODS.check(classes);
     }
 
     @Test
     void pureCodeUsesNoUnseededRandomness() {
-        PurityRules.NO_UNSEEDED_RANDOMNESS.check(CLASSES);
+        PurityRules.NO_UNSEEDED_RANDOMNESS.check(classes);
     }
 
     @Test
     void pureCodeUsesOnlyOrderedCollections() {
-        PurityRules.NO_HASH_ORDER.check(CLASSES);
+        PurityRules.NO_HASH_ORDER.check(classes);
     }
 }
