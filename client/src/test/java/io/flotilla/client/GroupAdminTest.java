@@ -51,7 +51,7 @@ class GroupAdminTest {
     private static final TopicPartition FIRST = new TopicPartition("songs", 0);
     private static final TopicPartition SECOND = new TopicPartition("songs", 1);
     private static final FlotillaError NOT_FOUND =
-            FlotillaError.notApplied(ErrorCode.GROUP_ID_NOT_FOUND, "there is no group 'nobody'");
+            FlotillaError.notApplied(ErrorCode.GROUP_ID_NOT_FOUND, "there is no group 'absent'");
 
     private final Groups broker = new Groups();
     private Server server;
@@ -74,7 +74,7 @@ class GroupAdminTest {
         server.shutdownNow();
     }
 
-    /** Serves the group "billing", with one member; "nobody" does not exist, and any other group is empty. */
+    /** Serves the group "billing", with one member; "absent" does not exist, and any other group is empty. */
     private static final class Groups extends GroupsServiceGrpc.GroupsServiceImplBase {
         private final BlockingQueue<Object> requests = new LinkedBlockingQueue<>();
         private final BlockingQueue<ErrorCode> describeErrors = new LinkedBlockingQueue<>();
@@ -114,7 +114,7 @@ class GroupAdminTest {
 
         private static GroupDescription described(String group, boolean withLag) {
             GroupDescription.Builder described = GroupDescription.newBuilder().setGroup(group);
-            if (group.equals("nobody")) {
+            if (group.equals("absent")) {
                 return described.setError(Errors.toMessage(NOT_FOUND)).build();
             } else if (!group.equals("billing")) {
                 return described.setState(GroupState.GROUP_STATE_EMPTY).build();
@@ -157,7 +157,7 @@ class GroupAdminTest {
             DeleteGroupsResponse.Builder all = DeleteGroupsResponse.newBuilder();
             request.getGroupsList().forEach(group -> {
                 GroupResult.Builder result = all.addResultsBuilder().setGroup(group);
-                if (group.equals("nobody")) {
+                if (group.equals("absent")) {
                     result.setError(Errors.toMessage(NOT_FOUND));
                 }
             });
@@ -223,11 +223,11 @@ class GroupAdminTest {
 
     @Test
     void unknownGroupDoesNotFailOtherDescriptions() {
-        List<ConsumerGroupDescription> described = groups.describeConsumerGroups(List.of("nobody", "billing"));
-        assertThat(described).extracting(ConsumerGroupDescription::group).containsExactly("nobody", "billing");
+        List<ConsumerGroupDescription> described = groups.describeConsumerGroups(List.of("absent", "billing"));
+        assertThat(described).extracting(ConsumerGroupDescription::group).containsExactly("absent", "billing");
         assertThat(described.get(0).error()).contains(NOT_FOUND);
         assertThat(described.get(1).error()).isEmpty();
-        assertThatThrownBy(() -> groups.listConsumerGroupOffsets("nobody"))
+        assertThatThrownBy(() -> groups.listConsumerGroupOffsets("absent"))
                 .isInstanceOf(FlotillaException.class)
                 .hasMessageContaining("GROUP_ID_NOT_FOUND");
     }
@@ -256,7 +256,7 @@ class GroupAdminTest {
 
     @Test
     void eachDeletionSucceedsOrFailsIndependently() {
-        List<OperationResult<String>> deleted = groups.deleteConsumerGroups(List.of("old", "nobody"));
+        List<OperationResult<String>> deleted = groups.deleteConsumerGroups(List.of("old", "absent"));
         assertThat(deleted.get(0).succeeded()).isTrue();
         assertThat(deleted.get(1).error()).contains(NOT_FOUND);
     }
@@ -273,7 +273,7 @@ class GroupAdminTest {
     void rejectionOfOneGroupAfterALostResponseIsUnknown() {
         broker.failures.add(Status.UNAVAILABLE.asRuntimeException());
 
-        assertThat(groups.deleteConsumerGroups(List.of("old", "nobody")))
+        assertThat(groups.deleteConsumerGroups(List.of("old", "absent")))
                 .extracting(OperationResult::error)
                 .containsExactly(
                         Optional.empty(), Optional.of(FlotillaError.unknown(NOT_FOUND.code(), NOT_FOUND.message())));
@@ -293,7 +293,7 @@ class GroupAdminTest {
     void rejectionAfterARejectionIsNotApplied() {
         broker.failures.add(StatusErrors.toStatus(FlotillaError.notApplied(ErrorCode.NOT_COORDINATOR, "moved")));
 
-        assertThat(groups.deleteConsumerGroups(List.of("nobody")).get(0).error())
+        assertThat(groups.deleteConsumerGroups(List.of("absent")).get(0).error())
                 .contains(NOT_FOUND);
     }
 
