@@ -59,7 +59,9 @@ public record Router<Q, R>(
     public Optional<FlotillaError> checkLevel() {
         InternalTopic topic = locator.internalTopic();
         int level = locator.featureLevel();
-        if (level == 0 && topic.featureLevel() > 0) {
+        if (level >= topic.featureLevel()) {
+            return Optional.empty();
+        } else if (level == 0) {
             return Optional.of(FlotillaError.notApplied(
                     ErrorCode.COORDINATOR_NOT_AVAILABLE, "this broker has no metadata yet; retry"));
         }
