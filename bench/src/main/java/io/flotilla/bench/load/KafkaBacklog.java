@@ -26,9 +26,8 @@ public record KafkaBacklog(String bootstrap, String topic, int partitions, boole
     public void write(long records, LongFunction<byte[]> values, long nowMs, LoadProducer.Done done) {
         long old = (records - partitions) * (compacted ? 2 : 1);
         long oldMs = nowMs - 2 * SEGMENT_MS;
-        Map<String, String> settings = compacted
-                ? Map.of("compression.type", "lz4")
-                : Map.of("batch.size", Integer.toString(3 * values.apply(0).length)); // a third record does not fit
+        Map<String, String> settings =
+                compacted ? Map.of("compression.type", "lz4") : twoRecordBatches(values.apply(0).length);
         try (KafkaProducer<byte[], byte[]> producer = KafkaLoad.newProducer(bootstrap, settings)) {
             for (long i = 0; i < old + partitions; i++) {
                 if (i == old) {
@@ -42,6 +41,19 @@ public record KafkaBacklog(String bootstrap, String topic, int partitions, boole
                         (metadata, failure) -> done.ended(failure));
             }
         }
+    }
+
+    /**
+     * A request holds one batch per partition, so the backlog takes thousands of them, and idempotence would allow only
+     * five in flight.
+     */
+    private static Map<String, String> twoRecordBatches(int valueBytes) {
+        return Map.of(
+                "batch.size", Integer.toString(3 * valueBytes), // a third record does not fit
+                "enable.idempotence", "false",
+                "acks", "1",
+                "max.in.flight.requests.per.connection", "64",
+                "buffer.memory", Integer.toString(4 << 20));
     }
 
     /** Whether the cleaner has replaced the closed segment of every partition, which removes offset 0. */
