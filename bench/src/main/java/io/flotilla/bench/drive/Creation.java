@@ -52,9 +52,14 @@ final class Creation {
         }
     }
 
-    /** Waits until the leader of every partition returns its end offset. */
+    /** Waits until the leader of every partition returns its end offset, for up to two minutes per 100 partitions. */
     static void awaitServed(LoadAdmin admin, String topic, int partitions) {
+        Clock clock = new SystemClock();
+        long beganNanos = clock.nanos();
         while (!served(admin, topic, partitions)) {
+            if (clock.nanos() - beganNanos > TIMEOUT_NANOS * Math.max(1, partitions / 100)) {
+                throw new IllegalStateException("timed out waiting for the end offsets of " + topic);
+            }
             LockSupport.parkNanos(POLL_NANOS);
         }
     }
