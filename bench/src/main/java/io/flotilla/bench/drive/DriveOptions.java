@@ -5,7 +5,7 @@ import io.flotilla.bench.load.LoadClients;
 import picocli.CommandLine.Option;
 
 /** The options common to all load generators. */
-final class DriveOptions {
+class DriveOptions {
     @Option(names = "--system", required = true, description = "flotilla or kafka")
     LoadClients system = LoadClients.FLOTILLA;
 

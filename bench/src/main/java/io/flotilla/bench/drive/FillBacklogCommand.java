@@ -18,13 +18,7 @@ final class FillBacklogCommand implements Runnable {
     private final Clock clock = new SystemClock();
 
     @Mixin
-    private DriveOptions options = new DriveOptions();
-
-    @Mixin
-    private RecordOptions recordOptions = new RecordOptions();
-
-    @Option(names = "--records", required = true, description = "records that remain in the topic")
-    private long records;
+    private WriteOptions options = new WriteOptions();
 
     @Option(names = "--compacted")
     private boolean compacted;
@@ -33,12 +27,12 @@ final class FillBacklogCommand implements Runnable {
     public void run() {
         Failures failures = new Failures();
         KafkaBacklog backlog = new KafkaBacklog(options.bootstrap, options.topic, options.partitions, compacted);
-        backlog.write(records, recordOptions.payload()::value, clock.wallMs(), failures::ended);
+        backlog.write(options.records, options.payload()::value, clock.wallMs(), failures::ended);
         failures.throwFirst();
         if (compacted) {
             awaitCompaction(backlog);
         } else {
-            options.verifyAppended(records);
+            options.verifyAppended(options.records);
         }
         System.out.println("verified");
     }

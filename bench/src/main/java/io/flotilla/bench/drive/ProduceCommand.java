@@ -36,13 +36,10 @@ final class ProduceCommand implements Callable<Integer> {
     private final Clock clock = new SystemClock();
 
     @Mixin
-    private DriveOptions options = new DriveOptions();
+    private WriteOptions options = new WriteOptions();
 
     @Mixin
     private Phases phases = new Phases();
-
-    @Mixin
-    private RecordOptions recordOptions = new RecordOptions();
 
     @Option(names = "--batch-bytes", defaultValue = "131072")
     private int batchBytes;
@@ -59,9 +56,6 @@ final class ProduceCommand implements Callable<Integer> {
     @Option(names = "--consumers", description = "with --rate, consumers that each read every record")
     private int consumerCount;
 
-    @Option(names = "--records", description = "without --duration, the records to send after --warm-up-records")
-    private long recordCount;
-
     @Option(names = "--warm-up-records")
     private long warmUpRecords;
 
@@ -74,12 +68,12 @@ final class ProduceCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         LoadClient client = options.system.client();
-        Payload payload = recordOptions.payload();
+        Payload payload = options.payload();
         Map<String, String> settings = new HashMap<>();
         settings.put("linger.ms", Integer.toString(lingerMs));
         settings.put("batch.size", Integer.toString(batchBytes));
         settings.put("buffer.memory", Integer.toString(Math.max(BUFFER_BYTES / connections, 2 * batchBytes)));
-        settings.put("compression.type", recordOptions.compression);
+        settings.put("compression.type", options.compression);
         // Kafka's producer stalls until delivery.timeout.ms if a partition appears between its first two batches.
         appended = options.appendedRecords();
         try {
@@ -96,7 +90,7 @@ final class ProduceCommand implements Callable<Integer> {
             }
             if (!phases.isTimed()) {
                 sendCount(payload, warmUpRecords);
-                Phases.time(clock, () -> sendCount(payload, recordCount));
+                Phases.time(clock, () -> sendCount(payload, options.records));
             } else if (consumerCount > 0) {
                 phases.run(seconds -> sendAndConsume(payload, seconds));
             } else if (rate > 0) {
@@ -128,7 +122,7 @@ final class ProduceCommand implements Callable<Integer> {
         long sent = 0;
         while (sent % RECORDS_PER_CLOCK_READ != 0
                 || (clock.nanos() - start < TimeUnit.SECONDS.toNanos(seconds)
-                        && sent * recordOptions.bytes < maxBytes)) {
+                        && sent * options.recordBytes < maxBytes)) {
             send(sent, payload.value(sent), done);
             sent++;
         }
@@ -184,7 +178,7 @@ final class ProduceCommand implements Callable<Integer> {
     }
 
     private void onDelivery(byte[] value) {
-        if (value.length == recordOptions.bytes) {
+        if (value.length == options.recordBytes) {
             deliveries.record(clock.nanos() - ByteBuffer.wrap(value).getLong());
         }
     }
@@ -198,6 +192,6 @@ final class ProduceCommand implements Callable<Integer> {
     private Map<String, Double> flush(long records, long start) {
         producers.forEach(LoadProducer::flush);
         failures.throwFirst();
-        return Phases.throughput(records, records * recordOptions.bytes, clock.nanos() - start);
+        return Phases.throughput(records, records * options.recordBytes, clock.nanos() - start);
     }
 }

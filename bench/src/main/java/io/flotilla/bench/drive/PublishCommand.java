@@ -30,22 +30,16 @@ final class PublishCommand implements Callable<Integer> {
     private final Failures failures = new Failures();
 
     @Mixin
-    private DriveOptions options = new DriveOptions();
+    private WriteOptions options = new WriteOptions();
 
     @Mixin
     private Phases phases = new Phases();
-
-    @Mixin
-    private RecordOptions recordOptions = new RecordOptions();
 
     @Option(names = "--callers", description = "threads that wait for each call; by default, one that does not wait")
     private int callers;
 
     @Option(names = "--call-records", defaultValue = "1")
     private int callRecords;
-
-    @Option(names = "--records", description = "without --duration, the records to send; a multiple of --call-records")
-    private long records = Long.MAX_VALUE;
 
     @Option(names = "--noop", description = "the server stores nothing")
     private boolean noop;
@@ -54,7 +48,7 @@ final class PublishCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        Payload payload = recordOptions.payload();
+        Payload payload = options.payload();
         try (LoadPublisher publisher = publisher()) {
             if (phases.isTimed()) {
                 phases.run(seconds -> publish(publisher, payload, seconds));
@@ -96,7 +90,7 @@ final class PublishCommand implements Callable<Integer> {
         failures.throwFirst();
         acknowledged += sent;
         Map<String, Double> metrics =
-                new HashMap<>(Phases.throughput(sent, sent * recordOptions.bytes, clock.nanos() - start));
+                new HashMap<>(Phases.throughput(sent, sent * options.recordBytes, clock.nanos() - start));
         metrics.put("topic_records", (double) acknowledged);
         return metrics;
     }
@@ -108,7 +102,7 @@ final class PublishCommand implements Callable<Integer> {
         long calls = 0;
         for (; calls % CALLS_PER_CLOCK_READ != 0 || clock.nanos() - deadlineNanos < 0; calls++) {
             long first = next.getAndAdd(callRecords);
-            if (first >= records) {
+            if (!phases.isTimed() && first >= options.records) {
                 break;
             }
             values.clear();

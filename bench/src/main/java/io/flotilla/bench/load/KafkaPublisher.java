@@ -1,6 +1,5 @@
 package io.flotilla.bench.load;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -26,12 +25,9 @@ public final class KafkaPublisher implements LoadPublisher {
 
     @Override
     public void publish(List<byte[]> values) throws InterruptedException, ExecutionException {
-        List<Future<?>> sent = new ArrayList<>(values.size());
         for (byte[] value : values) {
-            sent.add(producer.send(new ProducerRecord<>(topic, value), callback));
-        }
-        if (synchronous) {
-            for (Future<?> acknowledgement : sent) {
+            Future<?> acknowledgement = producer.send(new ProducerRecord<>(topic, value), callback);
+            if (synchronous) {
                 acknowledgement.get();
             }
         }
