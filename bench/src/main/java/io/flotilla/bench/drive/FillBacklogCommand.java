@@ -32,7 +32,11 @@ final class FillBacklogCommand implements Runnable {
         if (compacted) {
             awaitCompaction(backlog);
         } else {
-            options.verifyAppended(options.records);
+            // With acks=1, the high watermark may still trail the last acknowledgement.
+            Creation.retry(() -> {
+                options.verifyAppended(options.records);
+                return true;
+            });
         }
         System.out.println("verified");
     }
