@@ -11,6 +11,7 @@ import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.SnappyError;
@@ -21,7 +22,7 @@ import org.xerial.snappy.SnappyError;
  *
  * <ol>
  *   <li>One that was aborted or has no records is left out, because kafka-go panics on consecutive empty batches.
- *   <li>A large Kafka-encoded one is sent from the file. If the slice is trusted, only its header is read.
+ *   <li>A large Kafka-encoded one is sent from the file. In a trusted slice of such batches, only its header is read.
  *   <li>Any other Kafka-encoded one is copied.
  *   <li>The rest go through a {@link FetchConverter}.
  * </ol>
@@ -33,8 +34,8 @@ public final class SliceReader {
     /** Below this batch size, a header read and a sendfile cost more than copying the batch. */
     private static final int REGION_BYTES_MIN = 16 << 10;
 
-    /** Enough for a transaction marker and the header after it. */
-    private static final int READ_BYTES_MIN = 512;
+    /** The least buffer space for the batches between two large ones. */
+    private static final int RUN_BYTES_MIN = 512;
 
     /** A system call costs about as much as copying and checksumming this many bytes. */
     private static final int PAGE_BYTES = 4 << 10;
@@ -48,6 +49,9 @@ public final class SliceReader {
     private int position;
 
     private long nextOffset;
+
+    /** The batches from {@link #position} on that need no verification while the slice is trusted. */
+    private final ArrayDeque<Region> trustedRegions = new ArrayDeque<>(0);
 
     /** Whether a batch of the slice was sent unverified. */
     private boolean skipped;
@@ -65,6 +69,9 @@ public final class SliceReader {
             ByteBuffer.allocate(BatchLayout.MAX_PREFIX_BYTES).limit(0);
 
     private @Nullable FlotillaError failure;
+
+    /** A large batch, by its positions in the slice. */
+    private record Region(int start, int end, int payloadBytes, long nextOffset) {}
 
     /**
      * How one client receives batches.
@@ -118,6 +125,7 @@ public final class SliceReader {
         slice = next;
         position = 0;
         skipped = false;
+        trustedRegions.clear();
     }
 
     /**
@@ -128,17 +136,22 @@ public final class SliceReader {
      * @return false if the step ended first; call it again with another
      */
     public boolean read(Limit size, Limit memory, Step step) {
-        boolean trusted = slice.isTrusted(step.nowNanos);
-        boolean maySkip = trusted && slice.length() >= REGION_BYTES_MIN;
         var cursor = new SliceCursor(slice);
-        cursor.seek(position, nextOffset);
         try {
+            if (!slice.isTrusted(step.nowNanos)
+                    || (position == 0 && trustedRegions.isEmpty() && !findTrustedRegions(cursor))) {
+                trustedRegions.clear();
+            }
             while (position < slice.length() && !full && step.bytesLeft > 0) {
-                long wanted = Math.min(expectedBytes(size, memory), step.bytesLeft) + PAGE_BYTES;
-                cursor.readAhead((int) Math.min(wanted, maySkip ? expectedRunBytes() : SliceCursor.READ_BYTES));
-                if (addNext(cursor, size, memory, step, trusted)) {
-                    position = cursor.end();
-                    nextOffset = cursor.nextOffset();
+                Region region = trustedRegions.peek();
+                if (region != null && region.start == position) {
+                    addTrusted(region, size, step);
+                } else {
+                    long wanted = Math.min(expectedBytes(size, memory), step.bytesLeft) + PAGE_BYTES;
+                    int runEnd = region == null ? slice.length() : region.start;
+                    cursor.readAhead((int) Math.min(wanted, Math.min(runEnd - position, SliceCursor.READ_BYTES)));
+                    cursor.seek(position, nextOffset);
+                    addNext(cursor, size, memory, step);
                 }
             }
         } catch (LogTruncatedException | CorruptLogException | DiskException e) {
@@ -155,19 +168,74 @@ public final class SliceReader {
         return position == slice.length() || full || failure != null;
     }
 
-    /** Returns false if the batch exceeds a limit or the step. */
-    private boolean addNext(SliceCursor cursor, Limit size, Limit memory, Step step, boolean trusted) {
+    /**
+     * Reads the slice's headers, and returns whether its large batches may be sent unverified: all batches pass
+     * through, and they are large on average. Any other slice is verified whole, which narrows the exception to R19.
+     */
+    private boolean findTrustedRegions(SliceCursor cursor) {
+        cursor.readAhead(0);
+        int start = 0;
+        try {
+            for (long batches = 0; start < slice.length(); batches++, start = cursor.end()) {
+                // The second condition tolerates two small batches, and gives up early on a slice that has many.
+                if (slice.length() < (batches + 1) * REGION_BYTES_MIN || start < (batches - 2) * REGION_BYTES_MIN) {
+                    return false;
+                }
+                BatchView header = Objects.requireNonNull(cursor.next());
+                if (isOmitted(header) || !FetchConverter.passesThrough(header, options.zstdAllowed)) {
+                    return false;
+                }
+                cursor.checkFields(); // the consumer's CRC check does not cover the offsets
+                int payloadBytes = header.end() - header.payloadPosition();
+                if (payloadBytes >= REGION_BYTES_MIN) {
+                    if (!records.tryPin(slice)) {
+                        return false;
+                    }
+                    trustedRegions.add(new Region(start, cursor.end(), payloadBytes, cursor.nextOffset()));
+                }
+            }
+            return true;
+        } catch (CorruptLogException e) {
+            if (start == 0) {
+                throw e;
+            }
+            return false; // the batches before it are still sent
+        }
+    }
+
+    private boolean isOmitted(BatchView header) {
+        return header.recordCount() == 0 || slice.aborted().contains(header);
+    }
+
+    /** Adds the batch unless it exceeds the limit or the step. */
+    private void addTrusted(Region region, Limit size, Step step) {
+        lastBatchBytes = region.payloadBytes;
+        full = exceeds(size, records.sizeInBytes());
+        if (!full && step.trySpend(PAGE_BYTES, false)) {
+            trustedRegions.remove();
+            records.addRegion(region.end - region.payloadBytes, region.payloadBytes);
+            skipped = true;
+            hasRecords = true;
+            gapEnd.limit(0);
+            runBytes = 0;
+            position = region.end;
+            nextOffset = region.nextOffset;
+        }
+    }
+
+    /** Verifies and adds the next batch unless it exceeds a limit or the step. */
+    private void addNext(SliceCursor cursor, Limit size, Limit memory, Step step) {
         BatchView header = Objects.requireNonNull(cursor.next());
         int storedBytes = header.sizeBytes();
         int payloadBytes = header.end() - header.payloadPosition();
-        boolean omitted = header.recordCount() == 0 || slice.aborted().contains(header);
+        boolean omitted = isOmitted(header);
         boolean converts = !omitted && !FetchConverter.passesThrough(header, options.zstdAllowed);
         boolean inFile = !omitted && !converts && payloadBytes >= REGION_BYTES_MIN && records.tryPin(slice);
         lastBatchBytes = omitted ? FetchConverter.PLACEHOLDER_BYTES_MAX : converts ? estimate(header) : payloadBytes;
         full = exceeds(size, records.sizeInBytes()) || (!inFile && exceeds(memory, copiedBytes));
-        long work = inFile && trusted ? PAGE_BYTES : (long) storedBytes + (converts ? header.uncompressedSize() : 0);
+        long work = (long) storedBytes + (converts ? header.uncompressedSize() : 0);
         if (full || !step.trySpend(work, converts)) {
-            return false;
+            return;
         }
         if (omitted) {
             BatchView batch = cursor.readBatch();
@@ -175,7 +243,8 @@ public final class SliceReader {
             gapEnd.limit(length).put(0, batch.buffer(), batch.position(), length);
         } else {
             if (inFile) {
-                addRegion(cursor, payloadBytes, trusted);
+                cursor.verify();
+                records.addRegion(cursor.end() - payloadBytes, payloadBytes);
             } else {
                 addCopy(cursor.readBatch(), converts, expectedBytes(size, memory));
             }
@@ -183,7 +252,8 @@ public final class SliceReader {
             gapEnd.limit(0);
         }
         runBytes = inFile ? 0 : runBytes + storedBytes;
-        return true;
+        position = cursor.end();
+        nextOffset = cursor.nextOffset();
     }
 
     /** The header is unverified. A batch with an unknown codec fits, and then fails verification. */
@@ -203,17 +273,7 @@ public final class SliceReader {
 
     /** A guess at the bytes before the next large batch. It grows quickly while there is none. */
     private int expectedRunBytes() {
-        return (int) Math.min(SliceCursor.READ_BYTES, READ_BYTES_MIN + 16 * runBytes);
-    }
-
-    private void addRegion(SliceCursor cursor, int payloadBytes, boolean trusted) {
-        if (trusted) {
-            cursor.checkFields(); // the consumer's CRC check does not cover the offsets
-            skipped = true;
-        } else {
-            cursor.verify();
-        }
-        records.addRegion(cursor.end() - payloadBytes, payloadBytes);
+        return (int) Math.min(SliceCursor.READ_BYTES, RUN_BYTES_MIN + 16 * runBytes);
     }
 
     private void addCopy(BatchView batch, boolean converts, int expectedBytes) {

@@ -147,6 +147,42 @@ class FetchRecordsTest {
         assertThat(corruptOffsets).containsExactly(0L);
     }
 
+    /** X is the corrupt large batch, L another large one, s a small one, p a protobuf one and f a filler. */
+    @ParameterizedTest
+    @ValueSource(strings = {"Xs", "sX", "sssX", "LXssss", "Xp", "pX", "LXf", "fLX"})
+    void aTrustedLargeBatchIsVerifiedAmongOtherKinds(String kinds) {
+        int corruptEnd = 0;
+        for (char kind : kinds.toCharArray()) {
+            switch (kind) {
+                case 'f' -> appendFiller();
+                case 'p' -> appendProtobuf(LARGE);
+                default -> append(kind == 's' ? 10 : kind == 'L' ? 3 * LARGE : LARGE);
+            }
+            corruptEnd = kind == 'X' ? segment.sizeBytes() : corruptEnd;
+        }
+        SliceReader reader = open(true);
+        flip(corruptEnd - 100, 1);
+
+        reader.read(Limit.NONE, Limit.NONE, new Step(MIB, false, 0));
+
+        assertThat(reader.nextOffset()).isEqualTo(kinds.indexOf('X'));
+        assertThat(corruptOffsets).containsExactly(reader.nextOffset());
+    }
+
+    @Test
+    void trustedLargeBatchesAreNotReadBesideAFewSmallOnes() throws IOException {
+        for (int valueBytes : new int[] {10, 200_000, 200_000, 10, 200_000}) {
+            append(valueBytes);
+        }
+        SliceReader reader = open(true);
+
+        assertThat(reader.read(Limit.NONE, Limit.NONE, new Step(5_000, true, 0)))
+                .isFalse();
+        assertThat(reader.read(Limit.NONE, Limit.NONE, new Step(10_000, true, 0)))
+                .isTrue();
+        assertThat(sent(reader)).isEqualTo(ByteBuffer.wrap(payloads.toByteArray()));
+    }
+
     @Test
     void anEventLoopReadsOneStepAndConvertsNothing() {
         for (int i = 0; i < 15; i++) {
