@@ -81,7 +81,7 @@ final class ClientNetwork implements AutoCloseable {
         this.security = security;
         this.config = config;
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, codecs, clock);
-        this.responseBuffers = new ResponseBuffers(budget.growthBytes());
+        this.responseBuffers = new ResponseBuffers(budget.growthBytesMax());
         this.connections = new ConnectionQuotas(config.effectiveConnectionsMax(), config.connectionsPerIpMax(), clock);
         var unused = acceptor.scheduleWithFixedDelay(
                 budget::evictStalled, STALL_CHECK_MS, STALL_CHECK_MS, TimeUnit.MILLISECONDS);

@@ -1,5 +1,6 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.kafka.record.SliceReader;
 import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.call.CallContext;
@@ -7,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 
 /**
  * Fills one fetch response from the slices of its partitions, in steps, so that a large response holds no thread for
@@ -28,7 +28,7 @@ final class FetchReader {
     private static final short ZSTD_VERSION = 10;
 
     private final KafkaContext context;
-    private final Supplier<StoredRecords> newRecords;
+    private final StoredRecords.Factory records;
     private final SliceReader.Options options;
     private final Limits limits;
     private final List<FetchedPartition> partitions;
@@ -59,14 +59,14 @@ final class FetchReader {
      * @param bufferBytes within the memory that was free when the partitions were polled
      */
     record Limits(int clientBytes, int sizeBytes, int bufferBytes) {
-        static Limits of(KafkaContext context, int maxBytes, CallContext caller) {
+        static Limits of(KafkaContext context, int maxBytes, CallContext caller, CallMemory memory) {
             int client = Math.max(1, maxBytes);
             int size = (int) Math.max(
                     1,
                     Math.min(
                             context.quotaBytes(caller),
                             Math.min(client, context.settings().fetchBytesMax())));
-            return new Limits(client, size, Math.min(size, context.budget().growthAllowance(0)));
+            return new Limits(client, size, Math.min(size, memory.responseAllowance()));
         }
 
         int sliceBytes() {
@@ -87,12 +87,12 @@ final class FetchReader {
     /** @param partitions those that have batches, in the order in which they fill the response */
     FetchReader(
             KafkaContext context,
-            Supplier<StoredRecords> newRecords,
+            StoredRecords.Factory records,
             short version,
             Limits limits,
             List<FetchedPartition> partitions) {
         this.context = context;
-        this.newRecords = newRecords;
+        this.records = records;
         this.options = new SliceReader.Options(context.settings().recompress(), version >= ZSTD_VERSION);
         this.limits = limits;
         this.partitions = partitions;
@@ -134,11 +134,10 @@ final class FetchReader {
             return Status.DONE;
         }
         var step = new SliceReader.Step(onLoop ? LOOP_STEP_BYTES : SLICE_BYTES_MAX, onLoop, nowNanos);
-        int allowance =
-                context.budget().growthAllowance((long) memoryBytes + current().memoryBytes());
+        int allowance = records.memory().responseAllowance();
         while (index < partitions.size()) {
             FetchedPartition partition = current();
-            SliceReader reader = partition.reader(newRecords, options);
+            SliceReader reader = partition.reader(records, options);
             SliceReader.Limit size = share(limits.sizeBytes, bytes, partition.bytesMax);
             SliceReader.Limit memory = share(allowance, memoryBytes, Integer.MAX_VALUE);
             // A step that follows a pause runs on a thread that may wait for this slice.

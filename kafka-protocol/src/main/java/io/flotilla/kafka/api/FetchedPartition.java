@@ -15,7 +15,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
@@ -152,9 +151,9 @@ final class FetchedPartition {
     }
 
     /** The reader that adds the available batches to the response, until {@link #release}. */
-    SliceReader reader(Supplier<StoredRecords> newRecords, SliceReader.Options options) {
+    SliceReader reader(StoredRecords.Factory factory, SliceReader.Options options) {
         if (reader == null) {
-            StoredRecords records = newRecords.get();
+            StoredRecords records = factory.create();
             response.setRecords(records);
             reader = new SliceReader(slice(), records, options);
         }

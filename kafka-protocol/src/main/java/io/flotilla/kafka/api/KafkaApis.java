@@ -38,7 +38,7 @@ public final class KafkaApis {
     private final ScheduledExecutorService loop;
     private final ProduceHandler produce;
     private final FetchApi fetch;
-    private final Supplier<StoredRecords> records;
+    private final Supplier<StoredRecords.Factory> records;
     private final FetchRotation rotation;
     private final StaleMetadataFilter staleMetadata;
     private final ShareFetchHandler shares;
@@ -48,14 +48,14 @@ public final class KafkaApis {
 
     /**
      * @param memory counts what conversion adds to a request
-     * @param records creates the empty records of a partition in a fetch response, on any thread
+     * @param records called once for each fetch
      * @param credentialsExpired whether the client must authenticate again before it gets records
      */
     public KafkaApis(
             KafkaContext context,
             ScheduledExecutorService loop,
             CallMemory memory,
-            Supplier<StoredRecords> records,
+            Supplier<StoredRecords.Factory> records,
             BooleanSupplier credentialsExpired) {
         this.context = context;
         this.loop = loop;
@@ -91,7 +91,7 @@ public final class KafkaApis {
                 yield produce.handle(request, caller);
             }
             case FETCH ->
-                PendingResponse.of(PendingFetch.start(context, fetch, rotation, records, loop, request, caller));
+                PendingResponse.of(PendingFetch.start(context, fetch, rotation, records.get(), loop, request, caller));
             case LIST_OFFSETS -> PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller));
             case OFFSET_FOR_LEADER_EPOCH ->
                 PendingResponse.of(new LogOffsetsHandler(context).epochEnds(request, caller));

@@ -27,7 +27,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -58,7 +57,7 @@ final class PendingFetch {
     private final KafkaContext context;
     private final FetchApi api;
     private final FetchRotation rotation;
-    private final Supplier<StoredRecords> records;
+    private final StoredRecords.Factory records;
     private final ScheduledExecutorService loop;
     private final FetchRequestData body;
     private final short version;
@@ -90,7 +89,7 @@ final class PendingFetch {
             KafkaContext context,
             FetchApi api,
             FetchRotation rotation,
-            Supplier<StoredRecords> records,
+            StoredRecords.Factory records,
             ScheduledExecutorService loop,
             KafkaRequest request,
             CallContext caller,
@@ -112,7 +111,7 @@ final class PendingFetch {
             KafkaContext context,
             FetchApi api,
             FetchRotation rotation,
-            Supplier<StoredRecords> records,
+            StoredRecords.Factory records,
             ScheduledExecutorService loop,
             KafkaRequest request,
             CallContext caller) {
@@ -146,7 +145,7 @@ final class PendingFetch {
             session.activateAll();
         }
         session.revalidate(context.image().revision(), context.authorizer().aclsFor(caller.principal()), caller.host());
-        var limits = FetchReader.Limits.of(context, body.maxBytes(), caller);
+        var limits = FetchReader.Limits.of(context, body.maxBytes(), caller, records.memory());
         var round = new Round(limits);
         boolean onLoop = mayBeIsolated || !readFailed.isEmpty();
         long nowNanos = context.nowNanos();

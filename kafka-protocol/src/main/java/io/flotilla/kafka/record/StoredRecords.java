@@ -1,7 +1,9 @@
 package io.flotilla.kafka.record;
 
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.storage.segment.LogSlice;
 import java.nio.ByteBuffer;
+import java.util.function.Function;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -14,6 +16,17 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
  * calls it if it aborts.
  */
 public interface StoredRecords extends BaseRecords, AutoCloseable {
+    /**
+     * Creates the empty records of one response's partitions, on any thread.
+     *
+     * @param memory what their buffers are charged to
+     */
+    record Factory(CallMemory memory, Function<CallMemory, StoredRecords> constructor) {
+        public StoredRecords create() {
+            return constructor.apply(memory);
+        }
+    }
+
     /**
      * Keeps the slice's file open for {@link #addRegion}. Returns false if its batches must be copied instead: under
      * TLS, or if the file cannot be pinned.

@@ -134,7 +134,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 context,
                 channel.eventLoop(),
                 account,
-                () -> new NettyRecords(channel, buffers, account),
+                () -> new StoredRecords.Factory(
+                        account.newResponse(), response -> new NettyRecords(channel, buffers, response)),
                 session::hasExpired);
     }
 
@@ -431,11 +432,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
     }
 
     private void send(ResponseFrame frame) {
-        int bytes = frame.memoryBytes();
+        int bytes = frame.memoryBytes() - frame.chargedBytes();
         if (unsentResponses++ == 0) {
             account.resetStallTimer(true);
         }
-        account.charge(bytes - frame.chargedBytes());
+        account.charge(bytes);
         // A fetch response can be tens of megabytes, so each part that is sent resets the stall timer.
         Runnable onProgress = () -> account.resetStallTimer(true);
         frame.writeTo(channel, onProgress, this::warnStalled).addListener(written -> {

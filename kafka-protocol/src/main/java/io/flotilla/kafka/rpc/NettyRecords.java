@@ -112,6 +112,10 @@ final class NettyRecords implements StoredRecords {
         return chargedBytes;
     }
 
+    CallMemory memory() {
+        return memory;
+    }
+
     /** Hands over the messages to write to the channel. The caller releases them, and the charge that is returned. */
     int moveTo(List<ReferenceCounted> target) {
         endCopies();

@@ -1,5 +1,6 @@
 package io.flotilla.kafka.rpc;
 
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.network.SliceFileRegion;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -32,6 +33,9 @@ final class ResponseFrame {
     private final List<ReferenceCounted> messages = new ArrayList<>();
     private int bufferBytes;
     private int chargedBytes;
+
+    /** The same for all records of a response. */
+    private CallMemory recordsMemory = CallMemory.UNCOUNTED;
 
     private ResponseFrame() {}
 
@@ -93,6 +97,7 @@ final class ResponseFrame {
             if (records instanceof NettyRecords stored) {
                 addFields();
                 chargedBytes += stored.moveTo(messages);
+                recordsMemory = stored.memory();
             } else {
                 super.writeRecords(records);
             }
@@ -112,7 +117,7 @@ final class ResponseFrame {
         return bufferBytes + chargedBytes + (messages.size() - 1) * MESSAGE_BYTES;
     }
 
-    /** The part of {@link #memoryBytes} that its records have already charged to the connection. */
+    /** The part of {@link #memoryBytes} that its records have charged, and that {@link #writeTo} releases. */
     int chargedBytes() {
         return chargedBytes;
     }
@@ -135,6 +140,9 @@ final class ResponseFrame {
             if (i > 0 && i < messages.size() - 1) {
                 written.addListener(done -> onProgress.run());
             }
+        }
+        if (chargedBytes > 0) {
+            written.addListener(done -> recordsMemory.release(chargedBytes));
         }
         if (hasRegions) {
             Runnable check = () -> {

@@ -32,12 +32,12 @@ class KafkaLargeFetchTest {
     private static final int BUDGET = 64 * MIB;
 
     /** What one response may buffer on an idle node. */
-    private static final int ALLOWANCE = 9 * MIB;
+    private static final int ALLOWANCE = 17 * MIB / 2;
 
     private static final int PARTITIONS = 3;
 
     /** Too small for sendfile. */
-    private static final MemoryRecords SMALL = KafkaRequests.records(CompressionType.NONE, 15_000);
+    static final MemoryRecords SMALL = KafkaRequests.records(CompressionType.NONE, 15_000);
 
     @RegisterExtension
     static final InProcessCluster NODE = InProcessCluster.ofNodes(
@@ -47,7 +47,7 @@ class KafkaLargeFetchTest {
 
     @BeforeAll
     static void writeABacklog() throws IOException {
-        fill("backlog", 300, SMALL);
+        fill(NODE, "backlog", 300, SMALL);
     }
 
     @AfterEach
@@ -80,7 +80,7 @@ class KafkaLargeFetchTest {
 
     @Test
     void batchesThatAreSentFromTheFileAreNotCapped() throws IOException {
-        fill("uncapped", 8, KafkaRequests.records(CompressionType.NONE, 500_000));
+        fill(NODE, "uncapped", 8, KafkaRequests.records(CompressionType.NONE, 500_000));
 
         assertThat(sizes(fetch(request("uncapped", 50 * MIB))))
                 .extracting(bytes -> bytes / 500_000)
@@ -118,11 +118,11 @@ class KafkaLargeFetchTest {
     }
 
     private void assertBystanderIsServed(String topic) throws IOException {
-        fill(topic, 1, SMALL);
+        fill(NODE, topic, 1, SMALL);
         assertThat(sizes(fetch(request(topic, MIB)))).startsWith(SMALL.sizeInBytes());
     }
 
-    private static void assertIntact(FetchResponseData response) {
+    static void assertIntact(FetchResponseData response) {
         assertThat(sizes(response)).anyMatch(bytes -> bytes > 0);
         for (var partition : response.responses().get(0).partitions()) {
             long offset = 0;
@@ -133,10 +133,10 @@ class KafkaLargeFetchTest {
         }
     }
 
-    private static void fill(String topic, int batches, MemoryRecords records) throws IOException {
-        NODE.createTopic(new NewTopic(topic, PARTITIONS, 1)
+    static void fill(InProcessCluster node, String topic, int batches, MemoryRecords records) throws IOException {
+        node.createTopic(new NewTopic(topic, PARTITIONS, 1)
                 .withConfigs(Map.of("retention.ms", "-1", "segment.bytes", String.valueOf(3 * MIB))));
-        try (KafkaSocket producer = NODE.connect(1)) {
+        try (KafkaSocket producer = node.connect(1)) {
             for (int i = 0; i < PARTITIONS * batches; i++) {
                 var request = KafkaRequests.produce(topic, -1, records);
                 request.topicData().iterator().next().partitionData().get(0).setIndex(i % PARTITIONS);
@@ -152,7 +152,7 @@ class KafkaLargeFetchTest {
         }
     }
 
-    private static FetchRequestData request(String topic, int partitionMaxBytes) {
+    static FetchRequestData request(String topic, int partitionMaxBytes) {
         FetchRequestData request = fetchRequest(topic, PARTITIONS, 50 * MIB);
         request.topics().get(0).partitions().forEach(partition -> partition.setPartitionMaxBytes(partitionMaxBytes));
         return request;

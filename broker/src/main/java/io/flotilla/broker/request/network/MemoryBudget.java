@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Memory is counted in two ways. A request body is <em>reserved</em> before it is read, and waits if it does not
  * fit. Everything else already exists when it is counted, so it is <em>charged</em>; callers keep that small by obeying
  * {@link #responseAllowance} and {@link ReadAhead}. If the sum still exceeds the limit, connections are evicted.
+ *
+ * <p>What a {@link Response} holds beyond its allowance is <em>growth</em>. Growth delays, shrinks and evicts nothing
+ * of other connections: it is left out of those decisions, and its holders are evicted first if the limit is exceeded.
  */
 public final class MemoryBudget {
     /** Every connection may reserve, and every stream may send, this much however busy the node is. */
@@ -60,7 +63,11 @@ public final class MemoryBudget {
     /** Excludes the overdraft. */
     private long reservedBytes;
 
+    /** Excludes growth. */
     private long chargedBytes;
+
+    /** At most {@link #growthBytesMax}, plus what concurrent responses add before they ask again. */
+    private long growthBytes;
 
     /** The account of the one large response that may exceed the limit, so that any record can be fetched. */
     private @Nullable Account largeResponse;
@@ -97,7 +104,7 @@ public final class MemoryBudget {
     }
 
     public synchronized long usedBytes() {
-        return chargedBytes + pooledBytes + reservedBytes + (overdraft == null ? 0 : overdraft.bytes);
+        return chargedBytes + growthBytes + pooledBytes + reservedBytes + (overdraft == null ? 0 : overdraft.bytes);
     }
 
     public synchronized int waitingRequests() {
@@ -117,28 +124,21 @@ public final class MemoryBudget {
 
     /** How many response bytes one stream may buffer now: a sixteenth of what is free. */
     public synchronized int responseAllowance() {
-        return allowanceBeside(chargedBytes);
+        return (int) Math.max(GUARANTEED_BYTES, Math.min(RESPONSE_ALLOWANCE_MAX, (poolBytes - chargedBytes) / 16));
     }
 
-    private int allowanceBeside(long otherBytes) {
-        return (int) Math.max(GUARANTEED_BYTES, Math.min(RESPONSE_ALLOWANCE_MAX, (poolBytes - otherBytes) / 16));
+    /** The last eighth of the limit, into which {@link #makeRoom} admits no response. */
+    public long growthBytesMax() {
+        return limitBytes / 8;
     }
 
-    /**
-     * How far a response that is buffered whole may grow now: the {@link #responseAllowance}, or three quarters of what
-     * others leave of {@link #growthBytes}. The caller charges as it grows, and asks again every few megabytes.
-     *
-     * @param heldBytes what the response has charged so far
-     */
-    public synchronized int growthAllowance(long heldBytes) {
-        long otherBytes = Math.max(0, chargedBytes - heldBytes);
-        return (int) Math.min(
-                Integer.MAX_VALUE, Math.max(allowanceBeside(otherBytes), (growthBytes() - otherBytes) / 4 * 3));
+    /** How much may go to uses that only save time, such as growth and idle buffers; 0 if memory is short. */
+    public synchronized long spareBytes() {
+        return isShort() ? 0 : Math.max(0, limitBytes / 8 * 7 - usedBytes());
     }
 
-    /** Responses exceed the {@link #responseAllowance} only while all charges together are below this. */
-    public long growthBytes() {
-        return poolBytes / 2;
+    private boolean isShort() {
+        return !waiting.isEmpty() || chargedBytes > poolBytes / 4 * 3;
     }
 
     /** Counts memory that a pool has leased, or released if negative. */
@@ -152,7 +152,8 @@ public final class MemoryBudget {
      */
     public synchronized boolean makeRoom(int responseBytes) {
         long poolGrowthBytes = Math.max(0, limitBytes / 8 - pooledBytes); // headroom, since pools grow unchecked
-        while (usedBytes() + poolGrowthBytes + responseBytes > limitBytes / 8 * 7 && chargedBytes > poolBytes) {
+        while (usedBytes() - growthBytes + poolGrowthBytes + responseBytes > limitBytes / 8 * 7
+                && chargedBytes > poolBytes) {
             if (!evictOneStalledFor(2 * EXHAUSTED_STALL_NANOS)) {
                 fullSinceNanos = Math.min(fullSinceNanos, clock.nanos());
                 if (clock.nanos() - fullSinceNanos < FULL_NANOS_MAX) {
@@ -167,7 +168,7 @@ public final class MemoryBudget {
 
     /** Evicts all stalled connections if memory is short. To be called periodically. */
     public synchronized void evictStalled() {
-        boolean evicting = !waiting.isEmpty() || chargedBytes > poolBytes / 4 * 3;
+        boolean evicting = isShort();
         while (evicting) {
             evicting = evictOneStalledFor(stallNanos);
         }
@@ -189,7 +190,10 @@ public final class MemoryBudget {
 
     private void enforceLimit() {
         while (usedBytes() > limitBytes && chargedBytes - largeResponseBytes > poolBytes) {
-            if (!evictOneStalledFor(EXHAUSTED_STALL_NANOS)) {
+            if (growthBytes > 0) {
+                Connection largest = Collections.max(connections, Comparator.comparingLong(one -> one.growth));
+                largest.evict("its fetch response held the most spare memory, " + largest.growth + " bytes");
+            } else if (!evictOneStalledFor(EXHAUSTED_STALL_NANOS)) {
                 evictLargest();
             }
         }
@@ -254,6 +258,7 @@ public final class MemoryBudget {
         private final Set<Account> accounts = new HashSet<>();
         private long reserved;
         private long charged;
+        private long growth;
         private volatile boolean closed;
 
         private Connection(Consumer<String> onEvicted) {
@@ -304,6 +309,7 @@ public final class MemoryBudget {
     public final class Account implements CallMemory {
         private final Connection connection;
         private long bytes;
+        private long growth;
         private long progressNanos;
         private boolean open;
 
@@ -344,6 +350,18 @@ public final class MemoryBudget {
             }
         }
 
+        private void addGrowth(long delta) {
+            if (open) {
+                growth += delta;
+                connection.growth += delta;
+                growthBytes += delta;
+            }
+        }
+
+        public Response newResponse() {
+            return new Response(this);
+        }
+
         /** Restarts the stall timer if the client has more to send or read, and stops it otherwise. */
         public void resetStallTimer(boolean running) {
             synchronized (MemoryBudget.this) {
@@ -358,9 +376,63 @@ public final class MemoryBudget {
         public void close() {
             synchronized (MemoryBudget.this) {
                 add(-bytes);
+                addGrowth(-growth);
                 open = false;
                 awaitingClient.remove(this);
                 connection.accounts.remove(this);
+            }
+        }
+    }
+
+    /** The buffers of one response that is buffered whole, and may grow while memory is spare. Needs no closing. */
+    public final class Response implements CallMemory {
+        private final Account account;
+
+        /** The budget's response allowance before the first charge. */
+        private int baseBytes;
+
+        private long charged;
+        private long growth;
+
+        private Response(Account account) {
+            this.account = account;
+        }
+
+        /** Includes 7/8 of the growth that others leave. Ask before the first charge, and every few megabytes. */
+        @Override
+        public int responseAllowance() {
+            synchronized (MemoryBudget.this) {
+                if (charged == 0) {
+                    baseBytes = MemoryBudget.this.responseAllowance();
+                }
+                long free = growth + Math.min(growthBytesMax() - growthBytes, spareBytes());
+                return (int) Math.min(Integer.MAX_VALUE, baseBytes + Math.max(0, free) / 8 * 7);
+            }
+        }
+
+        /** The first charge is never growth, because the first batch is sent whatever its size. */
+        @Override
+        public void charge(long amount) {
+            synchronized (MemoryBudget.this) {
+                if (charged == 0 || charged + growth + amount <= baseBytes) {
+                    charged += amount;
+                    account.charge(amount);
+                } else {
+                    growth += amount;
+                    account.addGrowth(amount);
+                    enforceLimit();
+                }
+            }
+        }
+
+        @Override
+        public void release(long amount) {
+            synchronized (MemoryBudget.this) {
+                long ofGrowth = Math.min(amount, growth);
+                growth -= ofGrowth;
+                account.addGrowth(-ofGrowth);
+                charged -= amount - ofGrowth;
+                account.release(amount - ofGrowth);
             }
         }
     }

@@ -184,6 +184,55 @@ class MemoryBudgetTest {
         assertThat(evicted).containsExactly("busy");
     }
 
+    @Test
+    void growthNeitherShrinksNorDelaysNorEvictsOthers() {
+        grown("grown");
+        assertThat(budget.usedBytes()).isEqualTo(16L * MIB);
+
+        unread("stalled", 34 * MIB);
+        nowMs += STALL_MS;
+        budget.evictStalled();
+        assertThat(budget.responseAllowance()).isEqualTo((48 - 36) * MIB / 16);
+
+        unread("more", 59 * MIB);
+        assertThat(budget.makeRoom(MIB)).isTrue();
+        assertThat(evicted).isEmpty();
+    }
+
+    @Test
+    void overTheLimitGrowthIsEvictedFirst() {
+        unread("stalled", MIB);
+        nowMs += STALL_MS;
+        MemoryBudget.Response response = grown("grown");
+
+        unread("largest", 120 * MIB);
+        response.release(16 * MIB);
+
+        assertThat(evicted).containsExactly("grown");
+        assertThat(budget.usedBytes()).isEqualTo(121L * MIB);
+    }
+
+    @Test
+    void responsesShareTheGrowthAndGetNoneWhileMemoryIsShort() {
+        MemoryBudget.Response first = grown("first");
+        MemoryBudget.Response second = unread("second", 0).newResponse();
+        assertThat(second.responseAllowance()).isEqualTo(2 * MIB + 2 * MIB / 8 * 7);
+
+        first.release(16 * MIB);
+        assertThat(second.responseAllowance()).isEqualTo(16 * MIB);
+
+        largeRequests(10);
+        assertThat(second.responseAllowance()).isEqualTo(2 * MIB);
+    }
+
+    private MemoryBudget.Response grown(String name) {
+        MemoryBudget.Response response = unread(name, 0).newResponse();
+        for (int bytes = 0; bytes < response.responseAllowance(); bytes += MIB) {
+            response.charge(MIB);
+        }
+        return response;
+    }
+
     private MemoryBudget.Account unread(String name, int bytes) {
         MemoryBudget.Account account = connect(name).openAccount();
         account.resetStallTimer(true);
