@@ -49,6 +49,7 @@ final class ClientNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClientNetwork.class);
     private static final long STALL_CHECK_MS = 250;
     private static final long STREAM_CHECK_SECONDS = 5;
+    private static final long BUFFER_IDLE_SECONDS = 10;
     private static final long HANDSHAKE_SECONDS = 30;
 
     /** Keepalive pings detect and close the connections of hosts that have disappeared. */
@@ -87,6 +88,10 @@ final class ClientNetwork implements AutoCloseable {
                 budget::evictStalled, STALL_CHECK_MS, STALL_CHECK_MS, TimeUnit.MILLISECONDS);
         unused = acceptor.scheduleWithFixedDelay(
                 transport::resetStalledStreams, STREAM_CHECK_SECONDS, STREAM_CHECK_SECONDS, TimeUnit.SECONDS);
+        unused = acceptor.scheduleWithFixedDelay(
+                () -> responseBuffers.trim(budget.spareBytes()), STALL_CHECK_MS, STALL_CHECK_MS, TimeUnit.MILLISECONDS);
+        unused = acceptor.scheduleWithFixedDelay(
+                responseBuffers::freeUnused, BUFFER_IDLE_SECONDS, BUFFER_IDLE_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Rejects a memory budget that is too large for this JVM. */
@@ -169,5 +174,6 @@ final class ClientNetwork implements AutoCloseable {
     public void close() {
         var unusedAcceptor = acceptor.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         var unusedWorkers = workers.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        responseBuffers.close();
     }
 }

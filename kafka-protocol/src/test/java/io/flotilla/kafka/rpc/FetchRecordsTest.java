@@ -76,6 +76,7 @@ class FetchRecordsTest {
     @AfterEach
     void everythingIsReleased() {
         records.close();
+        buffers.close();
         slice.close();
         segment.delete();
         assertThat(cache.openFiles()).isZero();
