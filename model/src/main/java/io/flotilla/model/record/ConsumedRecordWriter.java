@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes the stored records of one partition as {@code ConsumedRecord} messages, without an object per record. The
- * bytes equal those of the generated class. Immutable.
+ * bytes equal those of the generated class. Not thread-safe.
  */
 public final class ConsumedRecordWriter {
     /** Of {@code records}, in both ReadResponse and ConsumeResponse. */
@@ -23,14 +23,45 @@ public final class ConsumedRecordWriter {
     private static final int VALUE_TAG = 6 << 3 | ProtoCursor.WIRE_BYTES;
     private static final int HEADERS_TAG = 7 << 3 | ProtoCursor.WIRE_BYTES;
 
-    /** The topic and partition fields. */
+    /** A tag and the longest varint. */
+    private static final int NUMBER_BYTES_MAX = 11;
+
+    /** The bits of a number that the first byte of its varint holds. */
+    private static final int LOW_BITS = 0x7F;
+
+    /**
+     * The topic, partition, offset and timestamp fields of a recent record. Those of the next records mostly differ
+     * only in the first byte of each varint, and patching that is faster than encoding them.
+     */
     private final byte[] prefix;
+
+    private final int offsetTagAt;
+    private int timestampTagAt;
+    private int prefixBytes;
+    private long prefixOffset;
+    private long prefixTimestampMs;
 
     public ConsumedRecordWriter(String topic, int partition) {
         byte[] name = topic.getBytes(StandardCharsets.UTF_8);
-        prefix = new byte[fieldBytes(name.length) + 1 + Varint.widthOf(partition)];
+        prefix = new byte[fieldBytes(name.length) + 3 * NUMBER_BYTES_MAX];
         int at = putBytes(prefix, 0, TOPIC_TAG, ByteBuffer.wrap(name), 0, name.length);
-        putNumber(prefix, at, PARTITION_TAG, partition);
+        offsetTagAt = putNumber(prefix, at, PARTITION_TAG, partition);
+        encodePrefix(0, 0);
+    }
+
+    private void encodePrefix(long offset, long timestampMs) {
+        prefixOffset = offset;
+        prefixTimestampMs = timestampMs;
+        timestampTagAt = putNumber(prefix, offsetTagAt, OFFSET_TAG, offset & ~LOW_BITS);
+        prefixBytes = putNumber(prefix, timestampTagAt, TIMESTAMP_TAG, timestampMs & ~LOW_BITS);
+    }
+
+    /** Makes the prefix match these numbers apart from their low bits, which are 0 there. Returns its length. */
+    private int preparePrefix(long offset, long timestampMs) {
+        if ((((offset ^ prefixOffset) | (timestampMs ^ prefixTimestampMs)) & ~LOW_BITS) != 0) {
+            encodePrefix(offset, timestampMs);
+        }
+        return timestampMs == 0 ? timestampTagAt : prefixBytes;
     }
 
     /**
@@ -39,11 +70,7 @@ public final class ConsumedRecordWriter {
      * @throws CorruptBatchException if a header is malformed
      */
     public int messageBytes(RecordReader record) {
-        long timestampMs = record.timestampMs();
-        int bytes = prefix.length
-                + 1
-                + Varint.widthOf(record.offset())
-                + (timestampMs == 0 ? 0 : 1 + Varint.widthOf(timestampMs))
+        int bytes = preparePrefix(record.offset(), record.timestampMs())
                 + optionalBytes(record.keyPosition, record.keyLength)
                 + optionalBytes(record.valuePosition, record.valueLength);
         record.rewindHeaders();
@@ -66,13 +93,15 @@ public final class ConsumedRecordWriter {
 
     /** Writes the {@link #messageBytes} of the current record, and returns the position after them. */
     public int writeMessage(RecordReader record, byte[] target, int position) {
-        System.arraycopy(prefix, 0, target, position, prefix.length);
-        int at = putNumber(target, position + prefix.length, OFFSET_TAG, record.offset());
+        long offset = record.offset();
         long timestampMs = record.timestampMs();
+        int length = preparePrefix(offset, timestampMs);
+        System.arraycopy(prefix, 0, target, position, length);
+        target[position + offsetTagAt + 1] = (byte) (prefix[offsetTagAt + 1] | (offset & LOW_BITS));
         if (timestampMs != 0) {
-            at = putNumber(target, at, TIMESTAMP_TAG, timestampMs);
+            target[position + timestampTagAt + 1] = (byte) (prefix[timestampTagAt + 1] | (timestampMs & LOW_BITS));
         }
-        at = putBytes(target, at, KEY_TAG, record.payload, record.keyPosition, record.keyLength);
+        int at = putBytes(target, position + length, KEY_TAG, record.payload, record.keyPosition, record.keyLength);
         at = putBytes(target, at, VALUE_TAG, record.payload, record.valuePosition, record.valueLength);
         record.rewindHeaders();
         while (record.nextHeader()) {

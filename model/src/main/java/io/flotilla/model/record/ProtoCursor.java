@@ -56,6 +56,11 @@ final class ProtoCursor {
                 position++;
                 return first;
             }
+            byte second = position + 1 < limit ? buffer.get(position + 1) : -1;
+            if (second >= 0) {
+                position += 2;
+                return (long) second << 7 | (first & 0x7F);
+            }
         }
         return readLongVarint();
     }

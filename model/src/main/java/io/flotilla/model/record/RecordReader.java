@@ -15,6 +15,13 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
     static final int ABSENT = -1;
 
     private final BatchView batch;
+    private final long baseOffset;
+    private final int lastOffsetDelta;
+    private final boolean appendTimestamps;
+
+    /** With append timestamps, that of every record. */
+    private final long baseTimestampMs;
+
     private final int payloadStart;
     private final int payloadEnd;
     private int nextRecord;
@@ -43,6 +50,10 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
     RecordReader(BatchView batch) {
         boolean compressed = batch.codec() != Codec.NONE;
         this.batch = batch;
+        this.baseOffset = batch.baseOffset();
+        this.lastOffsetDelta = batch.lastOffsetDelta();
+        this.appendTimestamps = batch.hasAppendTimestamps();
+        this.baseTimestampMs = appendTimestamps ? batch.maxTimestampMs() : batch.baseTimestampMs();
         this.payload = compressed ? Decompression.of(batch).records() : batch.buffer();
         this.payloadStart = compressed ? 0 : batch.recordsPosition();
         this.payloadEnd = compressed ? payload.limit() : batch.end();
@@ -86,9 +97,9 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
         recordsRead++;
         cursor.move(recordStart, recordEnd);
         long delta = parseRecord();
-        if (delta <= offsetDelta || delta > batch.lastOffsetDelta()) {
+        if (delta <= offsetDelta || delta > lastOffsetDelta) {
             throw CorruptBatchException.records("offset_delta " + delta + " follows " + offsetDelta
-                    + ", it must increase and not exceed last_offset_delta " + batch.lastOffsetDelta());
+                    + ", it must increase and not exceed last_offset_delta " + lastOffsetDelta);
         }
         offsetDelta = (int) delta;
         return true;
@@ -102,7 +113,7 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
     }
 
     public long offset() {
-        return batch.baseOffset() + offsetDelta;
+        return baseOffset + offsetDelta;
     }
 
     /** The encoded size of the record. */
@@ -112,7 +123,7 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
 
     /** Milliseconds since the Unix epoch: the producer's, or the leader's on topics with append timestamps. */
     public long timestampMs() {
-        return batch.hasAppendTimestamps() ? batch.maxTimestampMs() : batch.baseTimestampMs() + timestampDeltaMs;
+        return appendTimestamps ? baseTimestampMs : baseTimestampMs + timestampDeltaMs;
     }
 
     public boolean hasKey() {

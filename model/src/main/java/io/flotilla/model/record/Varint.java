@@ -44,6 +44,16 @@ final class Varint {
 
     /** Writes {@code value} as unsigned 64 bits and returns the position after it. */
     static int write(byte[] target, int position, long value) {
+        // Most values have one or two bytes, for which the loop's setup costs more than its work.
+        if (value >>> 7 == 0) {
+            target[position] = (byte) value;
+            return position + 1;
+        }
+        if (value >>> 14 == 0) {
+            target[position] = (byte) (value | 0x80);
+            target[position + 1] = (byte) (value >>> 7);
+            return position + 2;
+        }
         int at = position;
         long rest = value;
         while ((rest & ~0x7FL) != 0) {

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Compares the writer's bytes with those of the generated classes, which are given the records as produced. */
 class ConsumedRecordWriterTest {
     private static final int[] LENGTHS = {0, 0, 1, 60, 110, 127, 128, 16_350, 16_384};
-    private static final long[] NUMBERS = {0, 1, 120, 16_380, 1L << 31, 1_800_000_000_000L, 1L << 60};
+    private static final long[] NUMBERS = {0, 1, 120, 16_300, 16_380, 1L << 31, 1_800_000_000_000L, 1L << 60};
     private static final List<String> HEADER_KEYS = List.of("", "a", "é", "追踪😀", "k".repeat(128));
 
     @ParameterizedTest
