@@ -297,6 +297,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         public void write(ChannelHandlerContext ctx, Object command, ChannelPromise promise) throws Exception {
             if (command instanceof ByteBufHolder frame) {
                 int bytes = frame.content().capacity() + WRITE_OVERHEAD_BYTES;
+                output.onFramed(bytes);
                 if (unsentFrames++ == 0) {
                     account.resetStallTimer(true);
                 }

@@ -2,6 +2,7 @@ package io.flotilla.broker.request.network;
 
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
@@ -14,6 +15,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameSizePolicy;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +38,9 @@ final class Http2Output {
 
     /** Raised because the flow controller shortens frames to fit below the high water mark, by default 64 KiB. */
     private static final WriteBufferWaterMark REGION_WATER_MARK = new WriteBufferWaterMark(512 << 10, 1_088 << 10);
+
+    /** Netty writes about the low mark per system call, by default 32 KiB. Pings queue behind up to the high mark. */
+    private static final WriteBufferWaterMark BUFFER_WATER_MARK = new WriteBufferWaterMark(256 << 10, 512 << 10);
 
     private final GrpcHttp2ConnectionHandler grpc;
     private final ChannelHandlerContext context;
@@ -83,6 +88,18 @@ final class Http2Output {
             frames.error(context, Http2Exception.streamError(stream.id(), Http2Error.STREAM_CLOSED, "stream closed"));
         }
         return promise;
+    }
+
+    /**
+     * Lets the socket take a large response in few system calls. Not with TLS, which would hold an encrypted copy of
+     * the queued bytes outside the memory budget.
+     */
+    void onFramed(int bytes) {
+        ChannelConfig config = context.channel().config();
+        if (Math.min(bytes, BUFFER_WATER_MARK.high()) > config.getWriteBufferHighWaterMark()
+                && context.pipeline().get(SslHandler.class) == null) {
+            config.setWriteBufferWaterMark(BUFFER_WATER_MARK);
+        }
     }
 
     void flush() {
