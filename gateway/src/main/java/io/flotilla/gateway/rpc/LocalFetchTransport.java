@@ -1,12 +1,16 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.replication.partition.request.Cancellation;
+import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.FetchParams;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.FetchApi;
 import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.storage.segment.AbortedTransactions;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.LogTruncatedException;
+import io.flotilla.broker.storage.segment.VerifiedSlice;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.routing.Location;
 import io.flotilla.client.internal.rpc.GrpcFetchTransport;
@@ -15,8 +19,11 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.record.BatchRewrite;
+import io.flotilla.model.record.BatchView;
 import io.flotilla.proto.v1.IsolationLevel;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -56,6 +63,29 @@ record LocalFetchTransport(
     @Override
     public void endOfEpoch(Location where, int epoch, long timeoutMs, EpochListener listener) {
         remote.endOfEpoch(where, epoch, timeoutMs, listener);
+    }
+
+    /** The batches before the first corrupt one (R19), with fillers for those that were aborted. */
+    private static MessagePool.Lease copy(LogSlice slice, MessagePool pool) {
+        try (MessagePool.Lease copy = pool.allocate(slice.length())) {
+            VerifiedSlice.copy(slice, copy.bytes());
+            return slice.aborted().isEmpty() ? copy.share() : withoutAborted(copy.bytes(), slice.aborted(), pool);
+        }
+    }
+
+    private static MessagePool.Lease withoutAborted(ByteBuffer batches, AbortedTransactions aborted, MessagePool pool) {
+        List<ByteBuffer> entries = new ArrayList<>();
+        for (int at = 0; at < batches.limit(); ) {
+            BatchView batch = BatchView.at(batches, at);
+            entries.add(aborted.contains(batch) ? BatchRewrite.filler(batch, batch.lastOffset()) : batch.entry());
+            at = batch.end();
+        }
+        // The exact size, because that is what the stream's lease shrinks to.
+        MessagePool.Lease visible =
+                pool.allocate(entries.stream().mapToInt(ByteBuffer::remaining).sum());
+        entries.forEach(visible.bytes()::put);
+        visible.bytes().flip();
+        return visible;
     }
 
     /** Confined to the loop. */
@@ -116,6 +146,30 @@ record LocalFetchTransport(
         }
 
         @Override
+        public void onReadable(CommittedLog log, FetchParams params, Runnable submit) {
+            try {
+                Runnable dequeue =
+                        path.readers().startCopy(log.view(), params.offset(), () -> openAndRead(log, params, submit));
+                var unused = cancelled.thenRun(dequeue);
+            } catch (RejectedExecutionException shuttingDown) {
+                submit.run();
+            }
+        }
+
+        private void openAndRead(CommittedLog log, FetchParams params, Runnable submit) {
+            var result = log.read(params);
+            if (result == null) {
+                submit.run();
+            } else if (result.records().length() > params.maxBatchBytes()) {
+                result.records().close();
+                submit.run();
+            } else {
+                path.events().onFetched(path.clock().nanos() - sentNanos);
+                read(result.records(), log.readableEnd(readCommitted), result.preferredReadReplica());
+            }
+        }
+
+        @Override
         public void onResult(io.flotilla.broker.replication.partition.request.FetchResult result) {
             long nowNanos = path.clock().nanos();
             path.events().onFetched(nowNanos - sentNanos);
@@ -138,8 +192,8 @@ record LocalFetchTransport(
             try (slice) {
                 if (!cancelled.isDone()) {
                     // A long poll's response is small, and would pin a whole slab while its client is stalled.
-                    MessagePool.Lease copy =
-                            SliceCopy.of(slice, command.maxWait().waitMsMax() > 0 ? MessagePool.NONE : pool);
+                    MessagePool.Lease copy = copy(slice, command.maxWait().waitMsMax() > 0 ? MessagePool.NONE : pool);
+                    path.readers().onCopied(slice);
                     var unused = cancelled.thenRun(copy::close);
                     respond(new FetchResult(
                             command.correlationId(),

@@ -25,14 +25,16 @@ public final class SliceCursor {
     /** The stored header of a batch, and Kafka's. */
     private static final int HEADERS_BYTES = BatchLayout.MAX_PREFIX_BYTES + KafkaBatch.HEADER_BYTES;
 
-    private static final ThreadLocal<Window> WINDOW = ThreadLocal.withInitial(Window::new);
+    /** Direct, so that it replaces the JDK's temporary buffer and adds no copy. */
+    private static final ThreadLocal<Window> WINDOW =
+            ThreadLocal.withInitial(() -> new Window(ByteBuffer.allocateDirect(WINDOW_BYTES)));
 
     private final LogSlice slice;
-    private final Window window = WINDOW.get();
-    private final ByteBuffer bytes = window.bytes.limit(0);
-    private final long generation = ++window.generation;
+    private final Window window;
+    private final ByteBuffer bytes;
+    private final long generation;
     private final CRC32C crc = new CRC32C();
-    private final BatchView batch = BatchView.movable(bytes);
+    private final BatchView batch;
     private int readBytes = WINDOW_BYTES;
 
     /** Positions in the slice: of the window's first byte, of the current batch, and after that batch. */
@@ -46,14 +48,16 @@ public final class SliceCursor {
 
     private static final class Window {
         final Thread thread = Thread.currentThread();
-
-        /** Direct, so that it replaces the JDK's temporary buffer and adds no copy. */
-        final ByteBuffer bytes = ByteBuffer.allocateDirect(WINDOW_BYTES);
-
-        private final ByteBuffer range = bytes.duplicate();
+        final ByteBuffer bytes;
+        private final ByteBuffer range;
 
         /** Identifies the cursor that the bytes belong to. */
         long generation;
+
+        Window(ByteBuffer bytes) {
+            this.bytes = bytes;
+            this.range = bytes.duplicate();
+        }
 
         /** Valid until the next call. */
         ByteBuffer range(int from, int to) {
@@ -62,7 +66,20 @@ public final class SliceCursor {
     }
 
     public SliceCursor(LogSlice slice) {
+        this(slice, WINDOW.get(), 0);
+    }
+
+    /** Uses a copy of the whole slice as its window, and so reads nothing. */
+    SliceCursor(LogSlice slice, ByteBuffer copy) {
+        this(slice, new Window(copy), slice.length());
+    }
+
+    private SliceCursor(LogSlice slice, Window window, int loadedBytes) {
         this.slice = slice;
+        this.window = window;
+        this.bytes = window.bytes.limit(loadedBytes);
+        this.generation = ++window.generation;
+        this.batch = BatchView.movable(bytes);
         this.nextOffset = slice.baseOffset();
     }
 

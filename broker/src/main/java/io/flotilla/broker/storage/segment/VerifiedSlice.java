@@ -34,6 +34,20 @@ public final class VerifiedSlice implements RegionBytes {
         return Objects.requireNonNull(unlessAny(new SliceCursor(slice), header -> false));
     }
 
+    /**
+     * As {@link #of}, for a caller that parses the batches: reads them to the start of the target, checks that copy and
+     * its fields, and sets the limit after the last valid batch. Leaves the slice open.
+     */
+    public static void copy(LogSlice slice, ByteBuffer target) {
+        slice.read(0, target.duplicate());
+        var cursor = new SliceCursor(slice, target);
+        VerifiedSlice verified = unlessAny(cursor, header -> {
+            cursor.checkFields();
+            return false;
+        });
+        target.limit(Objects.requireNonNull(verified).validBytes);
+    }
+
     /** As {@link #of} for the slice of a new cursor, but returns null at the first header that matches. */
     public static @Nullable VerifiedSlice unlessAny(SliceCursor cursor, Predicate<BatchView> excluded) {
         var verified = new VerifiedSlice(cursor);

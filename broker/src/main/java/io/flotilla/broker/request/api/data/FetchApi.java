@@ -16,6 +16,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.IsolationLevel;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,15 @@ public final class FetchApi {
     public interface Callback extends ResultCallback<FetchResult> {
         /** The fetch was submitted to the partition and can now be cancelled. May be called after the result. */
         void onSubmitted(Cancellation cancellation);
+
+        /**
+         * Records are available to a fetch that does not wait, so the caller may read them itself.
+         *
+         * @param submit leaves the fetch to the partition instead, which alone reports errors; any thread
+         */
+        default void onReadable(CommittedLog log, FetchParams params, Runnable submit) {
+            submit.run();
+        }
     }
 
     /** Receives one call for each poll, and must close the records. */
@@ -69,19 +79,24 @@ public final class FetchApi {
                     params.deadlineNanos() == nowNanos || path.authorizer().isUnrestricted(caller.principal())
                             ? callback
                             : reauthorizing(caller, topic, callback);
+            Consumer<Partition> start = partition -> {
+                FetchParams selected = selectReplica(partition, params, request.getRack(), caller, nowNanos);
+                Runnable submit = () -> callback.onSubmitted(partition.fetch(selected, reply));
+                CommittedLog log = request.getMaxWaitMs() == 0 ? publishedLog(partition, selected) : null;
+                if (log != null
+                        && log.covers(selected)
+                        && selected.offset() < log.readableEnd(selected.readCommitted())
+                        && isLatestEpoch(partition, log)) {
+                    callback.onReadable(log, selected, submit);
+                } else {
+                    submit.run();
+                }
+            };
             lookup.find(
                     topic,
                     request.getPartition(),
                     params.deadlineNanos() + NEW_PARTITION_WAIT_NANOS,
-                    path.authorize(
-                            caller,
-                            READ,
-                            topic,
-                            ResultCallback.of(
-                                    partition -> callback.onSubmitted(partition.fetch(
-                                            selectReplica(partition, params, request.getRack(), caller, nowNanos),
-                                            reply)),
-                                    callback::onFailure)));
+                    path.authorize(caller, READ, topic, ResultCallback.of(start, callback::onFailure)));
         } catch (FlotillaException e) {
             callback.onFailure(e.error());
         }
