@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * Collects and decompresses one request, in reserved memory. Only decompression reveals the size, so the first pass has
  * room for a typical ratio and merely counts any further bytes. A larger request then waits for its memory, and takes a
  * second pass. Called on the event loop; its {@link RequestReader} takes the reservation or calls {@link #abort}.
+ *
+ * <p>A request within {@link MemoryBudget#GUARANTEED_BYTES} waits for no more memory than it would uncompressed. So a
+ * body of that size is charged instead of reserved, and if memory is short its first pass only counts.
  */
 final class CompressedRequest {
     private static final int TYPICAL_RATIO = 8;
@@ -29,8 +32,13 @@ final class CompressedRequest {
     private static final byte[] NO_BYTES = {};
 
     private final ClientConnection connection;
+    private final CallMemory account;
     private final MessageEncoding encoding;
     private final int length;
+
+    /** The length, or 0 if the body is charged. */
+    private final int reservedBodyBytes;
+
     private final IntUnaryOperator memoryForSize;
     private final Runnable resume;
 
@@ -58,18 +66,26 @@ final class CompressedRequest {
      */
     CompressedRequest(
             ClientConnection connection,
+            CallMemory account,
             MessageEncoding encoding,
             int length,
             IntUnaryOperator memoryForSize,
             Runnable resume) {
         this.connection = connection;
+        this.account = account;
         this.encoding = encoding;
         this.length = length;
+        this.reservedBodyBytes = length <= MemoryBudget.GUARANTEED_BYTES ? 0 : length;
         this.memoryForSize = memoryForSize;
         this.resume = resume;
         this.capacity = (int)
                 Math.min((long) length * TYPICAL_RATIO, connection.transport().messageBytesMax());
-        this.reservation = connection.memory().reserve(length + memoryForSize.applyAsInt(capacity), resume);
+        this.reservation = connection.memory().reserve(reservedBodyBytes + memoryForSize.applyAsInt(capacity), resume);
+        if (reservedBodyBytes == 0 && !reservation.isGranted()) {
+            reservation.release();
+            capacity = 0;
+            reservation = connection.memory().reserve(memoryForSize.applyAsInt(0), resume);
+        }
     }
 
     MemoryBudget.Reservation reservation() {
@@ -79,6 +95,7 @@ final class CompressedRequest {
     /** The reservation must be granted. */
     void append(ByteBuf data) {
         if (body.length < length) {
+            account.charge(length - reservedBodyBytes);
             body = new byte[length];
         }
         data.getBytes(data.readerIndex(), body, receivedBytes, data.readableBytes());
@@ -95,18 +112,23 @@ final class CompressedRequest {
             if (capacity <= ON_LOOP_BYTES_MAX) {
                 decompress(capacity);
                 if (size <= capacity) {
-                    return new Decompressed(output, size);
+                    return finish();
                 }
             }
             startPass();
         } else if (pass.isDone()) {
             checkResult(pass);
             if (size <= capacity) {
-                return new Decompressed(output, size);
+                return finish();
             }
             retryWithMoreMemory();
         }
         return null;
+    }
+
+    private ByteArrayInputStream finish() {
+        account.release(length - reservedBodyBytes);
+        return new Decompressed(output, size);
     }
 
     private void checkResult(CompletableFuture<?> done) {
@@ -128,8 +150,8 @@ final class CompressedRequest {
     private void retryWithMoreMemory() {
         if (larger == null) {
             output = NO_BYTES;
-            reservation.shrink(length);
-            larger = reservation.successor(length + memoryForSize.applyAsInt(size));
+            reservation.shrink(reservedBodyBytes);
+            larger = reservation.successor(reservedBodyBytes + memoryForSize.applyAsInt(size));
         }
         if (larger.isGranted()) {
             reservation.release();
@@ -176,7 +198,7 @@ final class CompressedRequest {
                 .exception();
     }
 
-    /** Releases the memory as soon as no pass uses it. */
+    /** Releases the reservation as soon as no pass uses it. A charge ends with the stream. */
     void abort() {
         aborted = true;
         if (larger != null) {

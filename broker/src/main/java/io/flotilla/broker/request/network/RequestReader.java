@@ -225,7 +225,8 @@ final class RequestReader implements CallMemory {
             return false;
         }
         if (compressed == null) {
-            compressed = new CompressedRequest(connection, encoding, length, this::planReservation, this::resume);
+            compressed =
+                    new CompressedRequest(connection, account, encoding, length, this::planReservation, this::resume);
         }
         return compressed.reservation().isGranted();
     }
