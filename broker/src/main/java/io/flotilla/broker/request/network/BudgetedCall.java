@@ -49,7 +49,9 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
         this.encodingName = open.encoding();
         this.encoding = MessageEncoding.named(encodingName);
         // Most clients accept gzip by default, so only a compressed call counts as a wish for compressed responses.
-        this.call = encoding == null || chunked ? call : new CompressingCall(call, encoding, open, events::onReady);
+        this.call = encoding == null || chunked
+                ? call
+                : new CompressingCall(call, encoding, open.connection(), events::onReady);
         this.connection = open.connection();
         this.reader = open.reader();
         this.writer = chunked

@@ -210,8 +210,18 @@ final class ClientConnection extends Http2FrameListenerDecorator {
             send.run();
             return;
         }
-        responses.queuedBytes.addAndGet(bytes);
+        chargeResponse(bytes);
+        sendCharged(bytes, send);
+    }
+
+    /** Charges a response, which must then be passed to {@link #sendCharged}. Any thread. */
+    void chargeResponse(int bytes) {
         responses.account.charge(bytes);
+    }
+
+    /** Moves the charge to the frames that {@code send} flushes, and then releases the rest. Any thread. */
+    void sendCharged(int bytes, Runnable send) {
+        responses.queuedBytes.addAndGet(bytes);
         try {
             send.run();
         } finally {
@@ -277,7 +287,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     private final class FramedResponses extends ChannelOutboundHandlerAdapter {
         private final MemoryBudget.Account account = memory.openAccount();
 
-        /** Bytes of the responses that are between {@link #chargeWhileQueued} and {@link #dequeue}. */
+        /** Bytes of the responses that are between {@link #sendCharged} and {@link #dequeue}. */
         private final AtomicLong queuedBytes = new AtomicLong();
 
         /** The part of {@link #queuedBytes} that is already framed, and is released when the frames are sent. */

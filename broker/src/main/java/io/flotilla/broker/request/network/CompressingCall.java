@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,21 +24,24 @@ final class CompressingCall extends ForwardingServerCall.SimpleForwardingServerC
     private static final int COMPRESSED_BYTES_MIN = 1 << 10;
 
     private final ClientConnection connection;
-    private final CallMemory memory;
     private final Runnable onReady;
 
     /** While this is positive, only the queue writes to the call. */
     private final AtomicInteger queued = new AtomicInteger();
 
+    /** Is sent with the trailers that follow it at once, because gRPC would hold it uncharged until then. */
+    private @Nullable Response unaryResponse;
+
+    private record Response(InputStream content, int bytes) {}
+
     /** @param onReady runs on the event loop */
     CompressingCall(
             ServerCall<InputStream, InputStream> call,
             MessageEncoding encoding,
-            ClientConnection.OpenStream open,
+            ClientConnection connection,
             Runnable onReady) {
         super(call);
-        this.connection = open.connection();
-        this.memory = open.account();
+        this.connection = connection;
         this.onReady = onReady;
         call.setCompression(encoding.getMessageEncoding());
     }
@@ -51,16 +55,12 @@ final class CompressingCall extends ForwardingServerCall.SimpleForwardingServerC
     public void sendMessage(InputStream message) {
         try {
             int bytes = message.available();
-            memory.charge(bytes);
-            InputStream copy = MessageBytes.buffered(message); // the sender may reuse its buffer
-            boolean compress = bytes >= COMPRESSED_BYTES_MIN;
-            inOrder(compress, () -> {
-                if (!isCancelled()) {
-                    super.setMessageCompression(compress);
-                    super.sendMessage(copy);
-                }
-                memory.release(bytes);
-            });
+            var response = new Response(MessageBytes.buffered(message), bytes); // the sender may reuse its buffer
+            if (getMethodDescriptor().getType().serverSendsOneMessage()) {
+                unaryResponse = response;
+            } else {
+                send(response, () -> {});
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -68,7 +68,26 @@ final class CompressingCall extends ForwardingServerCall.SimpleForwardingServerC
 
     @Override
     public void close(Status status, Metadata trailers) {
-        inOrder(false, () -> super.close(status, trailers));
+        Runnable close = () -> super.close(status, trailers);
+        if (unaryResponse == null) {
+            inOrder(false, close);
+        } else {
+            send(unaryResponse, close);
+            unaryResponse = null;
+        }
+    }
+
+    private void send(Response response, Runnable afterwards) {
+        boolean compress = response.bytes() >= COMPRESSED_BYTES_MIN;
+        Runnable write = () -> {
+            if (!isCancelled()) {
+                super.setMessageCompression(compress);
+                super.sendMessage(response.content());
+            }
+            afterwards.run();
+        };
+        connection.chargeResponse(response.bytes());
+        inOrder(compress, () -> connection.sendCharged(response.bytes(), write));
     }
 
     private void inOrder(boolean slow, Runnable write) {

@@ -25,6 +25,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -39,6 +40,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,6 +62,11 @@ class CompressedCallsTest {
                             LogServiceGrpc.getProduceMethod().getRequestMarshaller())
                     .build();
 
+    private static final MethodDescriptor<ProduceRequest, ProduceRequest> UNARY_ECHO = ECHO.toBuilder()
+            .setType(MethodDescriptor.MethodType.UNARY)
+            .setFullMethodName(ECHO.getFullMethodName() + "Once")
+            .build();
+
     private final ThreadPoolExecutor codecs =
             new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
     private final CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
@@ -68,6 +75,10 @@ class CompressedCallsTest {
             budget, MESSAGE_BYTES_MAX, new LogReaders(codecs, new SystemClock()), codecs, new SystemClock());
     private final CompressorRegistry compressors = CompressorRegistry.newEmptyInstance();
     private final AtomicLong responseWireBytes = new AtomicLong();
+
+    /** Runs on the event loop. */
+    private volatile BiConsumer<ServerCall<?, ProduceRequest>, ProduceRequest> respond = ServerCall::sendMessage;
+
     private Server server;
     private ManagedChannel channel;
 
@@ -75,6 +86,7 @@ class CompressedCallsTest {
     void start() throws IOException {
         var service = ServerServiceDefinition.builder(LogServiceGrpc.SERVICE_NAME)
                 .addMethod(ECHO, (call, headers) -> new Echo(call))
+                .addMethod(UNARY_ECHO, (call, headers) -> new Echo(call))
                 .build();
         var builder = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         server = transport
@@ -84,6 +96,7 @@ class CompressedCallsTest {
         channel = NettyChannelBuilder.forAddress(server.getListenSockets().get(0))
                 .compressorRegistry(compressors)
                 .decompressorRegistry(DecompressorRegistry.getDefaultInstance().with(MessageEncoding.DEFLATE, true))
+                .maxInboundMessageSize(Integer.MAX_VALUE)
                 .usePlaintext()
                 .build();
     }
@@ -152,6 +165,27 @@ class CompressedCallsTest {
         half.release();
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 7670", "700, 7670", "900, 900", "3000, 7670", "7670, 7670"})
+    void smallRequestIsAdmittedWhileMemoryIsFull(int noiseBytes, int bytes) throws Exception {
+        List<MemoryBudget.Reservation> held = new ArrayList<>();
+        held.add(budget.connect(reason -> {}).reserve(13 << 20, () -> {}));
+        for (int size = 6 << 20; size > 0; size /= 2) {
+            held.add(budget.connect(reason -> {}).reserve(size, () -> {}));
+        }
+        ProduceRequest small = request(Arrays.copyOf(noise(noiseBytes), bytes));
+        try {
+            assertThat(echo(STOCK_GZIP, List.of(small, small)).get(10, TimeUnit.SECONDS))
+                    .containsExactly(small, small);
+
+            var larger = echo(STOCK_GZIP, zeros(MemoryBudget.GUARANTEED_BYTES));
+            Await.until("a larger request waits", () -> budget.waitingRequests() == 1);
+            assertThat(larger).isNotDone();
+        } finally {
+            held.forEach(MemoryBudget.Reservation::release);
+        }
+    }
+
     @Test
     void overdraftGrowsAheadOfWaitingRequests() {
         MemoryBudget.Connection connection = budget.connect(reason -> {});
@@ -180,6 +214,52 @@ class CompressedCallsTest {
         channel.shutdownNow();
         Await.until("the stream is closed", () -> transport.openStreams() == 0);
         assertThat(budget.usedBytes()).isGreaterThan(20_000);
+    }
+
+    @Test
+    void compressedResponseIsChargedWhileItWaitsForTheEventLoop() throws Exception {
+        var usedBytes = new AtomicLong();
+        respond = (call, request) -> {
+            call.sendMessage(request);
+            usedBytes.set(
+                    CompletableFuture.supplyAsync(budget::usedBytes, codecs).join());
+        };
+        echo(STOCK_GZIP, List.of(request(noise(500_000)))).get();
+
+        assertThat(usedBytes).hasValueBetween(500_000, 600_000);
+    }
+
+    @Test
+    void unaryResponseIsChargedWhileItWaitsForItsTrailers() throws Exception {
+        ProduceRequest large = request(noise(500_000));
+        var closed = new CompletableFuture<Boolean>();
+        var blocked = new CompletableFuture<Boolean>();
+        codecs.execute(closed::join);
+        respond = (call, request) -> {
+            call.sendMessage(large);
+            codecs.execute(() -> {
+                blocked.complete(true);
+                unblocked.join();
+            });
+            call.close(Status.OK, new Metadata());
+            closed.complete(true);
+        };
+        compressors.register(STOCK_GZIP);
+        var response = ClientCalls.futureUnaryCall(
+                channel.newCall(UNARY_ECHO, CallOptions.DEFAULT.withCompression("gzip")), request(noise(1)));
+        blocked.get();
+        assertThat(budget.usedBytes()).isGreaterThan(500_000);
+
+        unblocked.complete(true);
+        assertThat(response.get().equals(large)).isTrue();
+    }
+
+    @Test
+    void responseLargerThanTheBudgetIsSent() throws Exception {
+        ProduceRequest large = request(noise(33 << 20));
+        respond = (call, request) -> call.sendMessage(large);
+
+        assertThat(echo(STOCK_GZIP, zeros(1)).get().equals(List.of(large))).isTrue();
     }
 
     @ParameterizedTest
@@ -248,6 +328,12 @@ class CompressedCallsTest {
         return List.of(request(new byte[bytes]));
     }
 
+    private static byte[] noise(int size) {
+        byte[] bytes = new byte[size];
+        new Random(size).nextBytes(bytes);
+        return bytes;
+    }
+
     /** Sends these bytes in place of any message. */
     private record Fixed(String getMessageEncoding, String hex) implements Compressor {
         @Override
@@ -269,7 +355,7 @@ class CompressedCallsTest {
         }
     }
 
-    private static final class Echo extends ServerCall.Listener<ProduceRequest> {
+    private final class Echo extends ServerCall.Listener<ProduceRequest> {
         private final ServerCall<ProduceRequest, ProduceRequest> call;
         private int unrequested;
 
@@ -283,7 +369,7 @@ class CompressedCallsTest {
         @Override
         public void onMessage(ProduceRequest request) {
             CallMemory.of(call).retainRequest().run();
-            call.sendMessage(request);
+            respond.accept(call, request);
             unrequested++;
             onReady();
         }

@@ -29,8 +29,11 @@ final class ConsumeStream implements StreamObserver<ConsumeResponse>, AutoClosea
     private final ClientCallStreamObserver<ConsumeRequest> requests;
 
     ConsumeStream(Channel channel, Subscribe.Builder subscribe) {
-        requests = (ClientCallStreamObserver<ConsumeRequest>)
-                StreamServiceGrpc.newStub(channel).consume(this);
+        this(StreamServiceGrpc.newStub(channel), subscribe);
+    }
+
+    ConsumeStream(StreamServiceGrpc.StreamServiceStub stub, Subscribe.Builder subscribe) {
+        requests = (ClientCallStreamObserver<ConsumeRequest>) stub.consume(this);
         send(ConsumeRequest.newBuilder().setSubscribe(subscribe));
     }
 
