@@ -37,6 +37,7 @@ public final class Compressor implements AutoCloseable {
     /** From this level on, zstd would choose a window above the 8 MiB that RFC 8878 asks decoders to support. */
     private static final int ZSTD_ULTRA_LEVEL = 20;
 
+    private static final int ZSTD_BLOCK_BYTES = 128 << 10;
     private static final int ZSTD_WINDOW_LOG_MAX = 23;
 
     private byte[] output = new byte[0];
@@ -135,7 +136,7 @@ public final class Compressor implements AutoCloseable {
         putInt(0);
     }
 
-    /** Passes all input at once, so that zstd sizes its tables and the frame's window for it. */
+    /** Declares the input's size, so that zstd sizes its tables and the frame's window for it. */
     private void zstd(ByteBuffer input, CodecLevel target, int bytesMax) {
         if (zstd == null) {
             zstd = new ZstdCompressCtx();
@@ -145,16 +146,18 @@ public final class Compressor implements AutoCloseable {
         if (target.level() >= ZSTD_ULTRA_LEVEL) {
             zstd.setWindowLog(ZSTD_WINDOW_LOG_MAX);
         }
-        // With room for the worst case, zstd does not copy the input or the output.
-        int step = (int)
-                Math.min(Zstd.compressBound(input.limit()), target.isFast() ? 3 * BLOCK_BYTES : OUTPUT_STEP_BYTES);
+        int size = input.limit();
+        zstd.setPledgedSrcSize(size);
         for (boolean done = false; !done && end - START <= bytesMax; ) {
-            reserve(step);
-            var room = ByteBuffer.wrap(output, end, step);
-            done = zstd.compressByteBufferStream(room, input, EndDirective.END);
+            input.limit(Math.min(size, input.position() + ZSTD_BLOCK_BYTES));
+            boolean last = input.limit() == size;
+            // With room for the worst case, zstd copies neither the output nor an input of one block.
+            reserve((int) Zstd.compressBound(input.remaining()));
+            var room = ByteBuffer.wrap(output, end, output.length - end);
+            done = zstd.compressByteBufferStream(room, input, last ? EndDirective.END : EndDirective.CONTINUE) && last;
             end = room.position();
         }
-        if (!target.isFast() && input.limit() > RETAINED_BYTES_MAX) {
+        if (!target.isFast() && size > RETAINED_BYTES_MAX) {
             closeZstd(); // its tables can take 20 times the input's size
         }
     }
