@@ -24,7 +24,7 @@ public record CodecLevel(Codec codec, int level) {
     }
 
     /** Estimates the native memory that grows with the input: the tables of zstd's higher levels. */
-    public long tableBytes(long inputBytes) {
+    long tableBytes(long inputBytes) {
         return codec == Codec.ZSTD && !isFast() ? 20 * inputBytes : 0;
     }
 

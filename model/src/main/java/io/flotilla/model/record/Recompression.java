@@ -53,6 +53,19 @@ public final class Recompression {
     }
 
     /**
+     * The memory for decompressed records and the codec's tables, which one batch at a time needs. Only for a request
+     * whose {@link #resultBytesMax} is positive.
+     */
+    public static long workingBytesMax(ByteBuffer request, CodecLevel target) {
+        long bytes = 0;
+        for (BatchView batch : BatchRegion.of(request)) {
+            long decompression = batch.codec() == Codec.NONE ? 0 : (long) batch.sizeBytes() + batch.uncompressedSize();
+            bytes = Math.max(bytes, decompression + target.tableBytes(batch.uncompressedSize()));
+        }
+        return bytes;
+    }
+
+    /**
      * Adds the request's next batch.
      *
      * @param records its uncompressed records, from 0 to the limit, if the caller has them

@@ -17,7 +17,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -169,15 +168,13 @@ final class ValidationQueue {
 
         void start() {
             if (target != null) {
-                // A high level would hold DecompressionLimit, for which other topics wait, for up to minutes.
-                boolean tooSlow = cost.bytes() > DecompressionLimit.SMALL_BYTES_MAX && !target.isFast();
-                startRecompression(tooSlow ? CodecLevel.of(target.codec()) : target);
+                startRecompression(target);
                 return;
             }
             ready = !cost.decompresses() && cost.bytes() <= ON_LOOP_BYTES_MAX;
             if (!ready) {
                 context.services().validators().forCost(cost.bytes()).execute(() -> {
-                    runOffLoop(this::validate);
+                    runOffLoop(() -> DecompressionLimit.run(cost.decompresses() ? cost.bytes() : 0, this::validate));
                     context.execute(this::onReady);
                 });
             }
@@ -192,18 +189,14 @@ final class ValidationQueue {
                 ready = true;
                 return;
             }
-            // DecompressionLimit bounds the larger decompression buffers.
-            long bytes = Math.min(decompressedBytes(), DecompressionLimit.SMALL_BYTES_MAX)
-                    + RECOMPRESSION_COPIES * recompressedBytesMax
-                    + codec.tableBytes(cost.bytes());
-            Executor executor = context.services().validators().forRecompression(decompressedBytes());
+            long bytes = Recompression.workingBytesMax(request.batches(), codec)
+                    + RECOMPRESSION_COPIES * recompressedBytesMax;
             Runnable onDone = () -> context.execute(() -> {
                 loadedCodec = reservedBytes > 0 ? codec : loadedCodec;
                 onReady();
             });
             compressors()
-                    .submit(new Compressors.Task(
-                            context.id().topic(), executor, bytes, () -> recompressOffLoop(codec), onDone));
+                    .submit(new Compressors.Task(context.id().topic(), bytes, () -> recompressOffLoop(codec), onDone));
         }
 
         private long recompressOffLoop(CodecLevel codec) {
@@ -219,12 +212,8 @@ final class ValidationQueue {
 
         private void runOffLoop(Supplier<BatchValidator.Result> validation) {
             if (!request.context().expired(context.nowNanos())) {
-                result = DecompressionLimit.run(decompressedBytes(), validation);
+                result = validation.get();
             }
-        }
-
-        private long decompressedBytes() {
-            return cost.decompresses() ? cost.bytes() : 0;
         }
 
         private void onReady() {

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 /**
  * Lets one thread at a time hold a large decompressed batch: a few kilobytes can expand to 64 MiB. The memory for small
  * batches is bounded by the number of threads. Static, because the heap is shared by the whole process. Blocks, so
- * never use it on a loop.
+ * never use it on a loop. Recompression can take minutes, so it reserves its own memory instead.
  */
 public final class DecompressionLimit {
     /** Work on up to this many bytes never waits. */

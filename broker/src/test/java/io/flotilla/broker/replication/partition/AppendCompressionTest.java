@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.broker.replication.partition.request.AppendResult;
+import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.Durability;
@@ -15,7 +16,9 @@ import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.CodecLevel;
 import io.flotilla.model.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -72,11 +75,16 @@ class AppendCompressionTest {
     }
 
     @Test
-    void aBatchThatInflatesGoesToTheLargeValidator() {
+    void aBatchThatInflatesReservesItsRecordsAndNeedsNoDecompressionLimit() {
         configure(Codec.SNAPPY);
         var append = submit(batch(Codec.ZSTD, 0, 5 << 20));
-        assertThat(fixture.compressions).isEmpty();
-        fixture.largeValidations.remove().run();
+        assertThat(fixture.largeValidations).isEmpty();
+        assertThat(fixture.compressors.reservedBytes()).isGreaterThan(5 << 20);
+
+        Runnable compression = fixture.compressions.remove();
+        DecompressionLimit.run(
+                5 << 20,
+                () -> assertThat(CompletableFuture.runAsync(compression)).succeedsWithin(Duration.ofMinutes(1)));
         fixture.settle();
 
         assertThat(append.code()).isEqualTo(ErrorCode.MESSAGE_TOO_LARGE);
@@ -120,8 +128,20 @@ class AppendCompressionTest {
     }
 
     @Test
-    void aRequestThatHoldsTheDecompressionLimitIsCompressedAtTheDefaultLevel() {
-        assertThat(storedBytesOfLargeBatch(9)).isEqualTo(storedBytesOfLargeBatch(3));
+    void aRequestReservesRecordsAndTablesOnlyForItsLargestBatch() {
+        configure(new CodecLevel(Codec.ZSTD, 9), 1_000);
+        var batches = ByteBuffer.allocate(10_000);
+        for (int sequence = 0; sequence < 5; sequence++) {
+            batches.put(batch(Codec.GZIP, sequence, 100_000));
+        }
+        submit(batches.flip());
+        assertThat(fixture.compressors.reservedBytes()).isBetween(2_100_000L, 2_200_000L);
+        compress();
+    }
+
+    @Test
+    void aLargeRequestIsCompressedAtTheTopicsLevel() {
+        assertThat(storedBytesOfLargeBatch(19)).isLessThan(storedBytesOfLargeBatch(3));
     }
 
     private long storedBytesOfLargeBatch(int zstdLevel) {
@@ -134,8 +154,7 @@ class AppendCompressionTest {
         var append = submit(new RecordBatchBuilder(Codec.LZ4, 0)
                 .add(1_000, null, value.array())
                 .build());
-        fixture.largeValidations.remove().run();
-        fixture.settle();
+        compress();
         assertThat(append.get().duplicate()).isFalse();
         return fixture.log().view().sizeBytes() - before;
     }

@@ -62,6 +62,7 @@ class DecompressionLimitsTest {
     @Test
     void concurrentTimestampLookupsAndProducesOfLargeBatchesDoNotExhaustTheHeap() {
         create("large", Map.of());
+        create("recompressed", Map.of("compression.type", "lz4"));
         var batch = zstd(Record.newBuilder().setValue(ByteString.copyFrom(new byte[63 << 20])));
         produce("large", batch);
         var request = ListOffsetsRequest.newBuilder();
@@ -73,6 +74,7 @@ class DecompressionLimitsTest {
         }
         var lookups = CompletableFuture.supplyAsync(() -> client.log().listOffsets(request.build()));
         for (int i = 0; i < 4; i++) {
+            produce("recompressed", batch);
             produce("large", batch);
         }
         assertThat(lookups.join().getResultsList())

@@ -58,17 +58,12 @@ public final class Compressors {
      * @param work returns the size of its result, which stays reserved until it is passed to {@link #release}
      * @param onDone runs afterwards, on the same thread
      */
-    public record Task(TopicId topic, Executor executor, long bytes, LongSupplier work, Runnable onDone) {}
+    public record Task(TopicId topic, long bytes, LongSupplier work, Runnable onDone) {}
 
     private static final class Share {
         final Deque<Task> waiting = new ArrayDeque<>(1);
         int running;
         long bytes;
-    }
-
-    /** The executor for tasks that need no large decompression buffer. */
-    public Executor threads() {
-        return threads;
     }
 
     /** Runs the work on the calling thread, with a compressor that it must not keep. */
@@ -104,7 +99,7 @@ public final class Compressors {
     private void startReady() {
         for (Task next = reserveNext(); next != null; next = reserveNext()) {
             Task task = next;
-            task.executor().execute(() -> run(task));
+            threads.execute(() -> run(task));
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
  *
  * @param small a few threads, for requests that need at most {@link DecompressionLimit#SMALL_BYTES_MAX}
  * @param large one thread for all others, which therefore cannot delay the small ones
- * @param compressors validate the requests that must also be recompressed
+ * @param compressors validate the requests that must also be recompressed, within their own memory
  */
 public record Validators(Executor small, Executor large, Compressors compressors) {
     /** One executor for all sizes. */
@@ -19,9 +19,5 @@ public record Validators(Executor small, Executor large, Compressors compressors
 
     public Executor forCost(long bytes) {
         return bytes <= DecompressionLimit.SMALL_BYTES_MAX ? small : large;
-    }
-
-    public Executor forRecompression(long decompressedBytes) {
-        return decompressedBytes <= DecompressionLimit.SMALL_BYTES_MAX ? compressors.threads() : large;
     }
 }

@@ -53,8 +53,7 @@ class CompressorsTest {
 
     private void submit(long bytes, String... names) {
         for (String name : names) {
-            compressors.submit(
-                    new Compressors.Task(topic(name), threads::add, bytes, () -> bytes, () -> done.add(name)));
+            compressors.submit(new Compressors.Task(topic(name), bytes, () -> bytes, () -> done.add(name)));
         }
     }
 
