@@ -19,9 +19,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Sends the markers of ended transactions to their participants, and retries until all are committed. Thread-safe. */
 public final class MarkerSender {
+    private static final Logger LOG = LoggerFactory.getLogger(MarkerSender.class);
     private static final int DELETED = Integer.MIN_VALUE;
     private static final Backoff.Limits BACKOFF = new Backoff.Limits(20, 1_000);
 
@@ -92,7 +96,8 @@ public final class MarkerSender {
             var unused = router.send(target(broker, some), request.build(), Router.TIMEOUT_MS)
                     .handle((response, failure) ->
                             failure == null ? TransactionSerde.participants(response.getFailed()) : some)
-                    .thenAccept(failed -> onResponse(broker, some, failed, backoff));
+                    .thenAccept(failed -> onResponse(broker, some, failed, backoff))
+                    .exceptionally(this::logFailure);
         }
 
         private InFlightCalls.Target target(int broker, Participants some) {
@@ -113,8 +118,17 @@ public final class MarkerSender {
                 var unused = router.calls()
                         .failOnMove(target(broker, failed), waited)
                         .exceptionally(moved -> new Backoff(BACKOFF))
-                        .thenAccept(next -> send(failed, next));
+                        .thenAccept(next -> send(failed, next))
+                        .exceptionally(this::logFailure);
             }
+        }
+
+        private @Nullable Void logFailure(Throwable failure) {
+            LOG.error(
+                    "unexpected error while sending the transaction markers of producer {}",
+                    ended.transaction().producer().id(),
+                    failure);
+            return null;
         }
     }
 }

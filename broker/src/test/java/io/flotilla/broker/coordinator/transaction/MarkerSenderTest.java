@@ -10,6 +10,7 @@ import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.Transaction;
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.membership.clock.CapturedLog;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
@@ -76,6 +77,29 @@ class MarkerSenderTest implements ControlLoop {
         assertThat(sent).isEmpty();
     }
 
+    @Test
+    void exceptionAfterAResponseIsLogged() {
+        elect(1);
+        commitWithFailingCallback();
+
+        assertThat(CapturedLog.during(
+                        MarkerSender.class, () -> sent.get(1).complete(WriteMarkersResponse.getDefaultInstance())))
+                .singleElement()
+                .asString()
+                .contains("[ERROR]", "producer 1");
+    }
+
+    @Test
+    void exceptionInARetryIsLogged() {
+        commitWithFailingCallback();
+        image = image.withRevision(10);
+
+        assertThat(CapturedLog.during(MarkerSender.class, timers.remove()))
+                .singleElement()
+                .asString()
+                .contains("[ERROR]", "producer 1");
+    }
+
     private void elect(int leader) {
         MetadataImage before = image;
         var state = new PartitionState(List.of(), List.of(), List.of(), leader, 0, 0, -1, PartitionPlan.NONE);
@@ -84,7 +108,17 @@ class MarkerSenderTest implements ControlLoop {
         calls.onChange(new MetadataChange(before, image, Optional.empty()));
     }
 
+    private void commitWithFailingCallback() {
+        commit(() -> {
+            throw new IllegalStateException("thrown by the test");
+        });
+    }
+
     private void commit() {
+        commit(() -> committed = true);
+    }
+
+    private void commit(Runnable onCommitted) {
         var transaction =
                 new Transaction(1, new ProducerIdAndEpoch(1, 0), 0, Participants.ofPartitions(List.of(PARTITION)), 10);
         var router = new Router<WriteMarkersRequest, WriteMarkersResponse>(
@@ -92,8 +126,7 @@ class MarkerSenderTest implements ControlLoop {
                 CompletableFuture::new,
                 calls,
                 (broker, request, timeoutMs) -> sent.computeIfAbsent(broker, absent -> new CompletableFuture<>()));
-        new MarkerSender(router, this)
-                .send(new EndedTransaction(transaction, true, 1), 0, () -> true, () -> committed = true);
+        new MarkerSender(router, this).send(new EndedTransaction(transaction, true, 1), 0, () -> true, onCommitted);
     }
 
     @Override

@@ -25,12 +25,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends a participant's requests to transaction coordinators. Enlistments of one producer that arrive in the same loop
  * iteration share a request, and so one record. Thread-safe.
  */
 public final class CoordinatorClient implements TransactionClient, LoopMember {
+    private static final Logger LOG = LoggerFactory.getLogger(CoordinatorClient.class);
+
     private final Router<?, ?> router;
     private final GrpcPeerClient peers;
     private final Loop loop;
@@ -92,7 +96,8 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
         var permit = new CompletableFuture<EnlistResponse>();
         var permitted = permit.thenAccept(response -> {
             if (response != null) {
-                callers.forEach(caller -> caller.onPermitted().accept(response.getTransactionNumber()));
+                callers.forEach(
+                        caller -> runCallback(() -> caller.onPermitted().accept(response.getTransactionNumber())));
             }
         });
         var method = peers.streaming(
@@ -130,10 +135,19 @@ public final class CoordinatorClient implements TransactionClient, LoopMember {
     private static <T> void forward(CompletableFuture<T> result, ResultCallback<T> callback) {
         var unused = result.whenComplete((value, failure) -> {
             if (failure == null) {
-                callback.onResult(value);
+                runCallback(() -> callback.onResult(value));
             } else {
-                callback.onFailure(StatusErrors.ofFailure(failure));
+                runCallback(() -> callback.onFailure(StatusErrors.ofFailure(failure)));
             }
         });
+    }
+
+    /** A future would hide the exception, and leave the request's other callers without a result. */
+    private static void runCallback(Runnable callback) {
+        try {
+            callback.run();
+        } catch (RuntimeException | Error e) {
+            LOG.error("unexpected error while handling a transaction coordinator's response", e);
+        }
     }
 }
