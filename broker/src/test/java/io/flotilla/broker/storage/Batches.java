@@ -1,9 +1,15 @@
 package io.flotilla.broker.storage;
 
+import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.KafkaBatch;
+import io.flotilla.model.record.KafkaBatchBuilder;
 import io.flotilla.model.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.BitSet;
 
 /** Batches for tests, as a producer would send them. */
 public final class Batches {
@@ -32,6 +38,31 @@ public final class Batches {
             builder.add(1000 + i, null, new byte[] {(byte) i});
         }
         return builder.build();
+    }
+
+    /** A Kafka-encoded batch whose record i has the key "k" + i and the timestamp 1000 + i. Values may be null. */
+    public static ByteBuffer kafka(byte[]... values) {
+        int bytesMax = Arrays.stream(values)
+                .mapToInt(value -> 32 + (value == null ? 0 : value.length))
+                .sum();
+        var builder = new KafkaBatchBuilder(values.length, bytesMax, 1000);
+        for (int i = 0; i < values.length; i++) {
+            byte[] key = ("k" + i).getBytes(StandardCharsets.UTF_8);
+            int length = values[i] == null ? -1 : values[i].length;
+            builder.beginRecord(
+                    1000L + i, KafkaBatchBuilder.fieldBytes(key.length) + KafkaBatchBuilder.fieldBytes(length) + 1);
+            builder.field(key, 0, key.length);
+            builder.field(values[i], 0, length);
+            builder.headerCount(0);
+        }
+        ByteBuffer batch = builder.build();
+        KafkaBatch.setMaxTimestamp(view(batch).payload(), view(batch).maxTimestampMs(), false); // sets Kafka's CRC
+        return batch;
+    }
+
+    /** The batch with a delete horizon, and only the records whose bits are set. */
+    public static ByteBuffer compacted(ByteBuffer batch, long kept, boolean keepEncoding) {
+        return BatchRewrite.compact(view(batch), BitSet.valueOf(new long[] {kept}), 9_000_000, keepEncoding);
     }
 
     /** Concatenates the batches. */

@@ -14,8 +14,10 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.BatchPatch;
+import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.KafkaBatchBuilder;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.TransactionMarker;
 import java.io.BufferedWriter;
@@ -27,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -130,6 +133,40 @@ class DumpLogCommandTest {
         BatchPatch.producer(BatchView.at(batch, 0), producerId, 0, 0);
         BatchPatch.transactional(BatchView.at(batch, 0), true);
         return batch;
+    }
+
+    @Test
+    void compactedKafkaBatchShowsTheOffsetsAndTimestampsOfItsRemainingRecords() {
+        var tombstones = new KafkaBatchBuilder(5, 20, 2000);
+        for (int i = 0; i < 5; i++) {
+            tombstones.beginRecord(2000L + i, 4);
+            tombstones.field(new byte[] {(byte) ('a' + i)}, 0, 1);
+            tombstones.field(new byte[0], 0, -1);
+            tombstones.headerCount(0);
+        }
+        BatchView batch = BatchView.at(tombstones.build(), 0);
+        BatchPatch.assign(batch, 2, 4, 5000);
+        var settings = new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, 7)), LogConfig.DEFAULT);
+        LogDirectory open = LogDirectory.open(FileDisk.at(directory), settings, Runnable::run, failure -> {});
+        open.openLog(PARTITION)
+                .appendAsFollower(BatchRewrite.compact(batch, BitSet.valueOf(new byte[] {0b01010}), 9000, true), 4);
+        open.close();
+
+        assertThat(run(segment, "--deep")).isZero();
+        assertThat(output.toString())
+                .containsSubsequence(
+                        "baseOffset: 2 lastOffset: 6 count: 2",
+                        "baseTimestampMs: 9000 maxTimestampMs: 2003",
+                        "encoding: kafka");
+        assertThat(output.toString()
+                        .lines()
+                        .map(String::strip)
+                        .filter(line -> line.startsWith("record"))
+                        .skip(2))
+                .containsExactly(
+                        "record offset: 3 timestampMs: 2001 key: b", "record offset: 5 timestampMs: 2003 key: d");
+        assertThat(run(folder, "--verify")).isZero();
+        assertThat(output.toString()).contains("sound startOffset: 0 endOffset: 7");
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.replication.partition.request.DigestRange;
+import io.flotilla.broker.storage.Batches;
 import io.flotilla.broker.storage.RestartableLog;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.model.error.FlotillaException;
@@ -96,6 +97,28 @@ class ReplicaDigesterTest {
         append(one, BatchRewrite.filler(BatchView.at(batch("c", "d"), 0), 1));
         assertThat(digest(one, 0, 2).getCleaned()).isFalse();
         assertThat(digest(one, 0, 4).getCleaned()).isTrue();
+    }
+
+    @Test
+    void recordDigestsOfAKafkaBatchDoNotDependOnItsCompactionOrEncoding() {
+        var converted = new RestartableLog("converted");
+        ByteBuffer whole = Batches.kafka(null, new byte[] {1}, null, null);
+        append(one, whole);
+        append(other, Batches.compacted(whole, 0b0110, true));
+        append(converted, Batches.compacted(whole, 0b0110, false));
+
+        assertThat(lastRecords(one).getBatches()).isOne();
+        assertThat(digest(one, 0, 4).getCleaned()).isFalse();
+        for (RestartableLog compacted : List.of(other, converted)) {
+            assertThat(digest(compacted, 0, 4).getCleaned()).isTrue();
+            assertThat(lastRecords(compacted)).isEqualTo(lastRecords(one));
+            assertThat(unfinished(compacted, 0b0110)).isEqualTo(unfinished(one, 0b0110));
+            assertThat(unfinished(compacted, 0b1110)).isNotEqualTo(unfinished(one, 0b1110));
+        }
+    }
+
+    private static DigestReplicaResponse lastRecords(RestartableLog of) {
+        return ReplicaDigester.of(new DigestRange(of.log().view(), 0, of.log().logEnd(), true), 0);
     }
 
     @Test

@@ -23,9 +23,11 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.record.BatchCheck;
+import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.SparseSequence;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -37,6 +39,8 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What retention and the cleaner remove from a log with retention.share.groups. */
 class ShareRetentionTest {
@@ -219,6 +223,52 @@ class ShareRetentionTest {
         assertThat(offsets()).startsWith(1L, 3L);
         assertThat(readCommitted(log, 6)).containsExactly("b=committed");
         assertThat(log.producers().openTransactions()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void compactedKafkaBatchLosesOnlyItsFinishedRecords(boolean keepEncoding) {
+        if (keepEncoding) {
+            directory.enableCompactedKafkaBatches();
+        }
+        byte[] value = {7};
+        var compacted = Batches.compacted(Batches.kafka(value, value, value, value, null, value), 0b011010, true);
+        log.appendAsFollower(compacted.duplicate(), 0);
+        append(100, 0);
+        finishAllBut(List.of(0L, 3L, 4L));
+
+        removeFinished();
+        directory.close();
+        log = open().openLog(ID);
+
+        assertThat(offsets()).filteredOn(offset -> offset < 6).containsExactly(3L, 4L);
+        var batch =
+                Batches.view(LogOnDisk.content(log.view(), 0, Integer.MAX_VALUE).get(0));
+        assertThat(batch.isKafkaEncoded()).isEqualTo(keepEncoding);
+        assertThat(batch.lastOffset()).isEqualTo(5);
+        assertThat(batch.deleteHorizonMs()).isEqualTo(Batches.view(compacted).deleteHorizonMs());
+        for (var record = RecordReader.of(batch); record.next(); ) {
+            assertThat(record.timestampMs()).isEqualTo(1_000 + record.offset());
+            assertThat(record.valueBytes()).isEqualTo(record.offset() == 3 ? value : null);
+        }
+    }
+
+    @Test
+    void partlyFinishedKafkaBatchStaysAborted() {
+        directory.enableCompactedKafkaBatches();
+        var aborted = Batches.kafka(new byte[1], new byte[1], new byte[1]);
+        SparseSequence.assign(
+                Batches.view(aborted), Batches.view(data(1, 0, 0, "a=1")).producerId(), 0);
+        BatchPatch.transactional(Batches.view(aborted), true);
+        log.appendAsLeader(aborted, 0, 1_000);
+        end(log, 1, false);
+        append(100, 0);
+        finishAllBut(List.of(1L));
+
+        removeFinished();
+
+        assertThat(offsets()).startsWith(1L, 3L);
+        assertThat(readCommitted(log, 4)).isEmpty();
     }
 
     @Test

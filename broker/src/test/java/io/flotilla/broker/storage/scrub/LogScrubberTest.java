@@ -107,6 +107,27 @@ class LogScrubberTest {
     }
 
     @Test
+    void compactedKafkaBatchIsValidUntilAnyByteChanges() {
+        directory.create(Map.of(FIRST, "orders"));
+        var log = directory.openLog(FIRST);
+        log.onCorruption(found::add);
+        var batch = Batches.compacted(Batches.kafka(null, new byte[9], null, null, null), 0b01010, true);
+        log.appendAsFollower(batch.duplicate(), 0);
+        log.appendAsLeader(Batches.ofBytes(300), 0, 10);
+        sync(log);
+
+        assertThat(pass(1)).isEqualTo(log.view().sizeBytes());
+        assertThat(found).isEmpty();
+
+        for (int at = 0; at < batch.limit(); at++) {
+            disk.flipBit(segment(FIRST, 0), at, at % 8);
+            pass(1_000);
+            assertThat(scrub.pass().damaged()).as("byte %d", at).isOne();
+            disk.flipBit(segment(FIRST, 0), at, at % 8);
+        }
+    }
+
+    @Test
     void reportedOffsetIsThatOfTheCorruptBatch() {
         var log = log(FIRST);
         int batch = (int) (log.view().sizeBytes() / BATCHES);
