@@ -4,7 +4,7 @@
 #
 # Usage: fuzz.sh [TARGET...] [--seconds N]
 #
-#   TARGET       batch, kafka, log or metadata (default: all, in sequence)
+#   TARGET       batch, kafka, log, metadata or publish (default: all, in sequence)
 #   --seconds N  duration per target (default 60)
 #
 # The corpus is seeded with valid inputs, kept in target/fuzz/TARGET and reused by later runs. On a finding, writes a
@@ -20,11 +20,11 @@ while [ $# -gt 0 ]; do
   case "$1" in
     -h | --help) usage_of "$0"; exit 0 ;;
     --seconds) seconds=${2:?--seconds needs a number}; shift 2 ;;
-    batch | kafka | log | metadata) targets+=("$1"); shift ;;
-    *) die "unknown target '$1'; expected batch, kafka, log or metadata" ;;
+    batch | kafka | log | metadata | publish) targets+=("$1"); shift ;;
+    *) die "unknown target '$1'; expected batch, kafka, log, metadata or publish" ;;
   esac
 done
-[ ${#targets[@]} -gt 0 ] || targets=(batch kafka log metadata)
+[ ${#targets[@]} -gt 0 ] || targets=(batch kafka log metadata publish)
 require_java
 require_build
 tests=$FLOTILLA_ROOT/testing/system-tests/target/test-classes
@@ -39,13 +39,15 @@ done
 
 classes="$tests:$FLOTILLA_LIB/*:$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib/*:$work/lib/*"
 for target in "${targets[@]}"; do
+  package=io.flotilla.fuzz
+  [ "$target" != publish ] || package=io.flotilla.gateway.publish
   mkdir -p "$work/$target"
   (
     cd "$work/$target"
     export FLOTILLA_LOG_LEVEL=OFF
     "$(java_command)" -cp "$classes" io.flotilla.fuzz.SeedFiles "$target" .
     "$(java_command)" -Xmx1200m -cp "$classes" \
-      com.code_intelligence.jazzer.Jazzer --target_class="io.flotilla.fuzz.${target^}Fuzz" \
+      com.code_intelligence.jazzer.Jazzer --target_class="$package.${target^}Fuzz" \
       --instrumentation_includes='io.flotilla.**' -max_total_time="$seconds" -print_final_stats=1 .
   )
 done

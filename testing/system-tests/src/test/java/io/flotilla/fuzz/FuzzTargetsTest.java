@@ -1,5 +1,6 @@
 package io.flotilla.fuzz;
 
+import io.flotilla.gateway.publish.PublishFuzz;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
@@ -22,6 +23,11 @@ class FuzzTargetsTest {
     @Test
     void kafkaBatchDecodersSurviveMutations() {
         fuzz(KafkaFuzz::fuzzerTestOneInput, KafkaFuzz.seeds());
+    }
+
+    @Test
+    void publishAgreesWithGeneratedCodeOnMutations() {
+        fuzz(PublishFuzz::fuzzerTestOneInput, PublishFuzz.seeds());
     }
 
     @Test

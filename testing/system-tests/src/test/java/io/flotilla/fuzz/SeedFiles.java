@@ -1,5 +1,6 @@
 package io.flotilla.fuzz;
 
+import io.flotilla.gateway.publish.PublishFuzz;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +17,9 @@ final class SeedFiles {
             "log",
             LogFuzz.seeds(),
             "metadata",
-            MetadataFuzz.seeds());
+            MetadataFuzz.seeds(),
+            "publish",
+            PublishFuzz.seeds());
 
     private SeedFiles() {}
 
