@@ -20,6 +20,7 @@ public final class BatchCursor {
     private final DiskFile file;
     private final long limit;
     private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
+    private final BatchView view = BatchView.movable(window);
 
     /** Position in the file of the window's first byte. */
     private long windowStart;
@@ -52,8 +53,7 @@ public final class BatchCursor {
         if (defect != null) {
             return false;
         }
-        var view = BatchView.at(window, at);
-        batch = view;
+        batch = view.moveTo(at);
         next += view.sizeBytes();
         nextOffset = view.nextOffset();
         return true;
@@ -67,7 +67,9 @@ public final class BatchCursor {
         windowStart = next;
     }
 
-    /** The current batch: its header, or all of it if it is no larger than a transaction marker. */
+    /**
+     * The current batch, until the cursor moves: its header, or all of it if it is no larger than a transaction marker.
+     */
     public BatchView batch() {
         if (batch == null) {
             throw new IllegalStateException("the cursor is not positioned on a batch");
