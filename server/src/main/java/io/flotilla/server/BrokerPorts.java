@@ -2,6 +2,8 @@ package io.flotilla.server;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.loop.ScheduledControlLoop;
+import io.flotilla.broker.loop.WorkerControlLoop;
+import io.flotilla.broker.loop.Workers;
 import io.flotilla.broker.replication.partition.context.Compressors;
 import io.flotilla.broker.replication.partition.context.PartitionListener;
 import io.flotilla.broker.replication.partition.context.Validators;
@@ -30,6 +32,7 @@ import java.util.stream.IntStream;
  * @param control runs heartbeats, controller requests and replication streams
  * @param lookups runs requests that wait for a partition to be created
  * @param gatewayLoops run the streams of StreamService
+ * @param publishLoops send published records to their leaders
  * @param readers read the logs, off the loops
  * @param logFiles creates and deletes log files
  * @param messages holds produced and replicated batches until they are appended
@@ -47,6 +50,7 @@ public record BrokerPorts(
         ControlLoop metadataLoop,
         ControlLoop lookups,
         List<ControlLoop> gatewayLoops,
+        List<ControlLoop> publishLoops,
         LogReaders readers,
         Executor logFiles,
         Validators validators,
@@ -75,6 +79,7 @@ public record BrokerPorts(
                 IntStream.range(0, Runtime.getRuntime().availableProcessors())
                         .<ControlLoop>mapToObj(i -> new ScheduledControlLoop(threads.single("gateway-" + i)))
                         .toList(),
+                publishLoops(threads),
                 new LogReaders(
                         threads.fixed("log-reader", READERS), threads.pool("log-io"), clock, LogReaders.CACHE_BYTES),
                 threads.fixed("log-files", LOG_FILE_THREADS),
@@ -89,6 +94,14 @@ public record BrokerPorts(
                 messagePool(NetworkConfig.jvmMemoryBytes() / 32),
                 UnaryOperator.identity(),
                 UnaryOperator.identity());
+    }
+
+    private static List<ControlLoop> publishLoops(NodeThreads threads) {
+        var workers = new Workers(threads.logWorkers());
+        var timers = new ScheduledControlLoop(threads.single("publish-timer"));
+        return IntStream.range(0, Runtime.getRuntime().availableProcessors())
+                .<ControlLoop>mapToObj(i -> new WorkerControlLoop(workers, timers))
+                .toList();
     }
 
     private static MessagePool messagePool(long bytesMax) {

@@ -160,6 +160,7 @@ final class BrokerServices {
                         base.image,
                         coordinator.hosted.locator),
                 base.ports.gatewayLoops(),
+                base.ports.publishLoops(),
                 base.budget,
                 base.clock,
                 base.ports.uuids());

@@ -91,7 +91,7 @@ final class LogDirectories implements AutoCloseable {
         this.openFiles = openFiles;
         this.mover = threads.single("log-mover");
         writers.add(mover);
-        ExecutorService pool = threads.pool("log-worker");
+        ExecutorService pool = threads.logWorkers();
         writers.add(pool);
         this.workers = new Workers(pool);
     }

@@ -13,6 +13,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,7 @@ final class NodeThreads implements AutoCloseable {
     private final Thread.UncaughtExceptionHandler faultHandler;
     private final Deque<ExecutorService> executors = new ArrayDeque<>();
     private final List<Thread> threads = new ArrayList<>();
+    private @Nullable ExecutorService logWorkers;
     private volatile boolean closing;
 
     NodeThreads(Thread.UncaughtExceptionHandler faultHandler) {
@@ -42,6 +44,14 @@ final class NodeThreads implements AutoCloseable {
     /** An unbounded pool, for tasks that may block. */
     ExecutorService pool(String name) {
         return register(Executors.newCachedThreadPool(named(name)));
+    }
+
+    /** The pool of the log flushers, partition loops and publish loops. {@link LogDirectories} shuts it down. */
+    synchronized ExecutorService logWorkers() {
+        if (logWorkers == null || logWorkers.isShutdown()) {
+            logWorkers = pool("log-worker");
+        }
+        return logWorkers;
     }
 
     ExecutorService fixed(String name, int count) {

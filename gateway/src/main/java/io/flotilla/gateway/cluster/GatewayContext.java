@@ -27,6 +27,7 @@ import java.util.random.RandomGenerator;
  * @param controllerLost whether the controller has been silent for longer than its failover takes, so that the image
  *     may be stale
  * @param loops each stream's state is confined to one of them
+ * @param publishLoops run the partition writers; a long task there can delay a partition
  * @param uuids the only source of randomness, so that the simulator can seed it
  */
 public record GatewayContext(
@@ -37,6 +38,7 @@ public record GatewayContext(
         ProducerIdSource producerIds,
         Transports transports,
         List<ControlLoop> loops,
+        List<ControlLoop> publishLoops,
         MemoryBudget budget,
         Clock clock,
         Supplier<UUID> uuids) {

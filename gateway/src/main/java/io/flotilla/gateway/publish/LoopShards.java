@@ -50,7 +50,7 @@ final class LoopShards {
         this.clientId = clientId;
         this.shardsMax = context.budget().limitBytes()
                 / NETWORK_BYTES_PER_SHARD
-                / context.loops().size();
+                / context.publishLoops().size();
     }
 
     /** The caller must then call {@link #wakeUp}. */

@@ -36,7 +36,7 @@ final class PublishRouter {
 
     PublishRouter(GatewayContext context, String clientId) {
         this.context = context;
-        this.loops = context.loops().stream()
+        this.loops = context.publishLoops().stream()
                 .map(loop -> new LoopShards(context, loop, clientId))
                 .toList();
     }

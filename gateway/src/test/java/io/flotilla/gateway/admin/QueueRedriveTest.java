@@ -88,6 +88,7 @@ class QueueRedriveTest {
                 CompletableFuture::new,
                 null,
                 List.of(loop),
+                List.of(loop),
                 new MemoryBudget(64 << 20, 10_000, loop),
                 loop,
                 () -> new UUID(0, 0));

@@ -119,6 +119,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
                 CompletableFuture::new,
                 this,
                 List.of(this),
+                List.of(this),
                 budget,
                 this,
                 () -> new UUID(0, 0));

@@ -111,6 +111,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                 () -> controller.next(),
                 this,
                 List.of(this),
+                List.of(this),
                 budget,
                 this,
                 () -> new UUID(0, 0));

@@ -356,6 +356,7 @@ class QueueApiTest {
                         CompletableFuture::new,
                         null,
                         List.of(loop),
+                        List.of(loop),
                         budget,
                         loop,
                         () -> new UUID(0, 0)),

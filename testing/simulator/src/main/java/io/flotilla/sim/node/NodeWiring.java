@@ -241,6 +241,8 @@ public final class NodeWiring {
         Random topicIds =
                 env.world().random("topic ids " + node.id() + " " + env.world().nowNanos());
         TaskThread control = new TaskThread(process);
+        TaskThread metadata = new TaskThread(process);
+        TaskThread gateway = new TaskThread(process);
         return new BrokerPorts(
                 process.clock(),
                 node.incarnation(),
@@ -248,9 +250,10 @@ public final class NodeWiring {
                 endpoint -> env.network().wire().channel(process, endpoint),
                 services -> env.network().wire().channel(process, Node.internalEndpoint(node.id())),
                 control,
-                /* metadataLoop= */ new TaskThread(process),
+                metadata,
                 /* lookups= */ control,
-                /* gatewayLoops= */ List.of(new TaskThread(process)),
+                /* gatewayLoops= */ List.of(gateway),
+                /* publishLoops= */ List.of(gateway),
                 // A small cache, so that a reader that lags waits for the disk.
                 new LogReaders(
                         new TaskThread(process),
