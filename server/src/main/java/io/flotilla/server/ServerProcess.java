@@ -18,6 +18,8 @@ public final class ServerProcess {
 
     private static final int EVENT_LOOPS_MIN = 16;
 
+    private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
+
     private ServerProcess() {}
 
     /** Redirects java.util.logging, which libraries use, to the process's log. */
@@ -47,6 +49,7 @@ public final class ServerProcess {
     public static int run(Path file, Map<String, String> overrides, Map<String, String> environment) {
         bridgeLogs();
         spreadConnections();
+        System.getProperties().putIfAbsent(LEAK_DETECTION, "disabled"); // it takes a stack trace per 128 buffers
         FatalFaultHandler faultHandler = new FatalFaultHandler();
         Thread.setDefaultUncaughtExceptionHandler(faultHandler);
         CountDownLatch stopped = new CountDownLatch(1);

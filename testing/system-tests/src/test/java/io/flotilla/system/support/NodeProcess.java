@@ -76,7 +76,8 @@ public final class NodeProcess extends ForkedNode {
      * scripts/flotilla, and no C2 compiler.
      */
     public static List<String> quickStart() {
-        List<String> options = new ArrayList<>(List.of("-XX:TieredStopAtLevel=1", "-Dio.netty.jfr.enabled=false"));
+        List<String> options = new ArrayList<>(List.of(
+                "-XX:TieredStopAtLevel=1", "-Dio.netty.jfr.enabled=false", "-Dio.netty.leakDetection.level=simple"));
         Path archive = distribution().resolveSibling("classes.jsa");
         if (Files.isReadable(archive)) {
             options.addAll(List.of(
