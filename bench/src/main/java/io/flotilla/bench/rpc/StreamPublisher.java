@@ -12,7 +12,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Sends on one PublishStream through a generated asynchronous stub, with default settings. Used by one thread. */
+/**
+ * Sends on one PublishStream through a generated asynchronous stub. Responses are handled on the network thread, like
+ * the callbacks of Kafka's producer; gRPC's default executor takes two thread hand-offs for each. Used by one thread.
+ */
 public final class StreamPublisher implements LoadPublisher {
     private static final int IN_FLIGHT_MAX = 10_000;
 
@@ -23,7 +26,10 @@ public final class StreamPublisher implements LoadPublisher {
     private volatile @Nullable Throwable failure;
 
     public StreamPublisher(String broker, String topic) {
-        this.channel = ManagedChannelBuilder.forTarget(broker).usePlaintext().build();
+        this.channel = ManagedChannelBuilder.forTarget(broker)
+                .usePlaintext()
+                .directExecutor()
+                .build();
         this.topic = topic;
         this.requests = StreamServiceGrpc.newStub(channel).withWaitForReady().publishStream(new Responses());
     }
