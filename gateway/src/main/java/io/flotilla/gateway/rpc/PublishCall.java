@@ -20,6 +20,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Adapts a Publish or PublishStream call to a {@link PublishSession}. Sends responses in request order, and stops
@@ -98,13 +99,16 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
     }
 
     static PublishCall start(ServerCall<RawPublishRequest, PublishResponse> call, CallContext caller, PublishApi api) {
-        Executor eventLoop = eventLoop(call);
+        CallControl control = call.getAttributes().get(CallControl.ATTRIBUTE);
+        if (control != null && !call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+            control.coalesceResponses();
+        }
+        Executor eventLoop = eventLoop(control);
         return new PublishCall(call, api.open(caller, eventLoop), eventLoop, api::overheadBytesMax);
     }
 
     /** Runs a task on the calling thread if the call has no event loop, or if that has stopped. */
-    private static Executor eventLoop(ServerCall<?, ?> call) {
-        CallControl control = call.getAttributes().get(CallControl.ATTRIBUTE);
+    private static Executor eventLoop(@Nullable CallControl control) {
         if (control == null) {
             return Runnable::run;
         }

@@ -17,6 +17,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2Stream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -31,6 +32,7 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
     private final String encodingName;
     private final @Nullable MessageEncoding encoding;
     private final ClientConnection connection;
+    private final Http2Stream stream;
     private final RequestReader reader;
     private final @Nullable ResponseWriter writer;
     private final Attributes attributes;
@@ -40,6 +42,7 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
     private boolean closed;
 
     private boolean refused;
+    private @Nullable ResponseCoalescer coalescer;
 
     /**
      * @param chunked whether responses are {@link SplicedMessage}s; the service must send its headers when the call
@@ -53,6 +56,7 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
                 ? call
                 : new CompressingCall(call, encoding, open.connection(), events::onReady);
         this.connection = open.connection();
+        this.stream = open.stream();
         this.reader = open.reader();
         this.writer = chunked
                 ? new ResponseWriter(
@@ -106,6 +110,9 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
 
     @Override
     public boolean isReady() {
+        if (coalescer != null) {
+            return coalescer.isReady();
+        }
         return writer == null ? super.isReady() : writer.isReady();
     }
 
@@ -120,6 +127,8 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
     public void sendMessage(InputStream message) {
         if (writer != null) {
             writer.send((SplicedMessage) message);
+        } else if (coalescer != null) {
+            coalescer.send(message);
         } else if (encoding != null) {
             sendBuffered(message); // CompressingCall charges it
         } else {
@@ -142,7 +151,10 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
             return;
         }
         closed = true;
-        if (writer == null) {
+        if (coalescer != null) {
+            coalescer.stop();
+            connection.execute(() -> super.close(status, trailers)); // after its scheduled write
+        } else if (writer == null) {
             super.close(status, trailers);
         } else {
             writer.finish(() -> {
@@ -178,6 +190,13 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
     @Override
     public void onSliceQueued(LogSlice slice) {
         Objects.requireNonNull(writer).onSliceQueued(slice);
+    }
+
+    @Override
+    public void coalesceResponses() {
+        if (encoding == null) {
+            coalescer = new ResponseCoalescer(connection.output(), stream, connection.memory(), events::onReady);
+        }
     }
 
     @Override
@@ -252,6 +271,9 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
 
         private void stop() {
             reader.stop();
+            if (coalescer != null) {
+                coalescer.stop();
+            }
             if (writer != null) {
                 writer.stop();
             }

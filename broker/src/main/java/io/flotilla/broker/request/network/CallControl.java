@@ -20,6 +20,9 @@ public interface CallControl {
      */
     void onSliceQueued(LogSlice slice);
 
+    /** Makes many small responses cheaper. Call it when a stream starts, and use the call only on the event loop. */
+    void coalesceResponses();
+
     /** Fails the call, which its service sees as a cancellation. */
     void refuse(ErrorCode code, String message);
 }
