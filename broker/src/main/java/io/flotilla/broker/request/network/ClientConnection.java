@@ -48,6 +48,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     private final Http2Output output;
     private final Http2Connection.PropertyKey streamKey;
     private final MemoryBudget.Connection memory;
+    private final InitialWindow initialWindow;
     private final FramedResponses responses;
     private final CodecQueue decompression;
     private final CodecQueue compression;
@@ -72,6 +73,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         this.output = new Http2Output(grpc, context);
         this.streamKey = grpc.connection().newKey();
         this.memory = transport.budget().connect(reason -> execute(() -> evict(reason)));
+        this.initialWindow = new InitialWindow(grpc, context, transport.budget());
         this.responses = new FramedResponses();
         this.decompression = new CodecQueue(transport.codecs());
         this.compression = new CodecQueue(transport.codecs());
@@ -79,7 +81,10 @@ final class ClientConnection extends Http2FrameListenerDecorator {
 
     void install() throws Http2Exception {
         transport.register(context);
-        context.channel().closeFuture().addListener(closed -> memory.close());
+        context.channel().closeFuture().addListener(closed -> {
+            memory.close();
+            initialWindow.close();
+        });
         context.pipeline().addAfter(context.name(), null, responses);
         grpc.decoder().frameListener(this);
         grpc.connection().addListener(new Http2ConnectionAdapter() {
@@ -125,6 +130,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         if (memory.isClosed()) {
             return;
         }
+        initialWindow.onStreamOpened();
         OPENING.set(open);
         try {
             super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
@@ -162,6 +168,7 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     @Override
     public void onSettingsAckRead(ChannelHandlerContext ctx) throws Http2Exception {
         super.onSettingsAckRead(ctx);
+        initialWindow.onSettingsAcknowledged();
         grpc.connection().forEachActiveStream(stream -> {
             OpenStream open = stream.getProperty(streamKey);
             if (open != null) {
@@ -198,7 +205,9 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     /** Sets the size that the window is refilled to. Credit that the client already has is not taken back. */
     void setWindow(Http2Stream stream, int bytes) throws Http2Exception {
         Http2LocalFlowController windows = grpc.decoder().flowController();
-        windows.incrementWindowSize(stream, bytes - windows.initialWindowSize(stream));
+        // After a WINDOW_UPDATE, Netty rejects even an empty frame while a lowered window is still negative.
+        int target = windows.windowSize(stream) < 0 ? Math.max(bytes, windows.unconsumedBytes(stream)) : bytes;
+        windows.incrementWindowSize(stream, target - windows.initialWindowSize(stream));
     }
 
     /**
@@ -251,6 +260,10 @@ final class ClientConnection extends Http2FrameListenerDecorator {
 
     Http2Output output() {
         return output;
+    }
+
+    InitialWindow initialWindow() {
+        return initialWindow;
     }
 
     CodecQueue decompression() {

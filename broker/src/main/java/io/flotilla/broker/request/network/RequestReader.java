@@ -199,6 +199,9 @@ final class RequestReader implements CallMemory {
         if (receivedBytes < remaining) {
             resetStallTimer(true);
         }
+        if (target.getMethodDescriptor().getType().clientSendsOneMessage()) {
+            connection.initialWindow().onUnaryRequest(PREFIX_BYTES + length);
+        }
         updateReadAhead(length);
         target.admitOne();
         deliver(compressed == null ? takePrefix() : Unpooled.EMPTY_BUFFER);
