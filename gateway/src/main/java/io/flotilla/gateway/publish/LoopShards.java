@@ -81,8 +81,9 @@ final class LoopShards {
             oldest.remove();
         }
         Set<PartitionWriter> writers = new LinkedHashSet<>();
+        long nowNanos = context.clock().nanos();
         for (Submission submission : takeWaiting()) {
-            shard(submission.principal()).enqueue(submission, writers);
+            shard(submission.principal()).enqueue(submission, writers, nowNanos);
         }
         writers.forEach(PartitionWriter::advance);
     }

@@ -70,12 +70,13 @@ final class OrderedSession implements PublishSession {
     @Override
     public CompletableFuture<PublishResponse> publish(RawPublishRequest request) {
         int timeoutMs = request.timeoutMs() == 0 ? TIMEOUT_MS_DEFAULT : request.timeoutMs();
-        CallContext limited = caller.until(context.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+        long nowNanos = context.clock().nanos();
+        CallContext limited = caller.until(nowNanos + TimeUnit.MILLISECONDS.toNanos(timeoutMs));
         boolean hasToken = !request.producerToken().isEmpty();
         PendingPublish pending = new PendingPublish(abort, requests++, hasToken, limited.deadlineNanos());
         try {
             PublishValidator.checkFields(request, context.image().get());
-            checkActive(pending);
+            checkActive(pending, nowNanos);
             admit(request, hasToken ? ProducerToken.parse(request.producerToken()) : null, limited, pending);
         } catch (FlotillaException e) {
             pending.reject(e.error());
@@ -108,12 +109,12 @@ final class OrderedSession implements PublishSession {
         abort.cancel();
     }
 
-    private void checkActive(PendingPublish pending) {
+    private static void checkActive(PendingPublish pending, long nowNanos) {
         FlotillaError reason = pending.abortReason();
         if (reason != null) {
             throw reason.exception();
         }
-        if (pending.remainingNanos(context.clock().nanos()) <= 0) {
+        if (pending.remainingNanos(nowNanos) <= 0) {
             throw expired().exception();
         }
     }
@@ -220,7 +221,7 @@ final class OrderedSession implements PublishSession {
                 if (serialized != null) {
                     RawPublishRequest request = serialized;
                     serialized = null;
-                    checkActive(pending);
+                    checkActive(pending, context.clock().nanos());
                     route.accept(request);
                 }
             } catch (FlotillaException e) {

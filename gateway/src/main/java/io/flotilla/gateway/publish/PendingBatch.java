@@ -6,6 +6,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.KafkaBatchBuilder;
 import io.flotilla.model.record.SparseSequence;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +36,12 @@ final class PendingBatch {
     private final ImmutableIntArray indexes;
     private final @Nullable PendingBatch predecessor;
     private final int sharedBytesMax;
+    private final int sizeBytes;
+    private final long baseTimestampMs;
+
+    /** Released while {@link #shared} holds the records, because the memory budget counts them once. */
     private ByteBuffer entry;
+
     private long sequence;
     private State state = State.NEW;
     /** A finished attempt may have appended the batch, or still may. */
@@ -67,6 +73,8 @@ final class PendingBatch {
         this.partition = encoded.partition();
         this.indexes = encoded.indexes();
         this.entry = encoded.entry();
+        this.sizeBytes = entry.remaining();
+        this.baseTimestampMs = view().baseTimestampMs();
         this.sequence = sequence;
         this.predecessor = predecessor;
         this.sharedBytesMax = sharedBytesMax;
@@ -100,6 +108,7 @@ final class PendingBatch {
     void join(SharedBatch batch, int firstRecord) {
         shared = batch;
         offsetDelta = firstRecord;
+        entry = RELEASED;
     }
 
     /** The shared batch whose sequence this one uses, because an earlier attempt may have appended it. */
@@ -112,7 +121,7 @@ final class PendingBatch {
     /** Does nothing unless this one has left that batch. */
     void rejoin(SharedBatch batch) {
         if (abandoned == batch && !isDone()) {
-            shared = batch;
+            join(batch, offsetDelta);
             abandoned = null;
         }
     }
@@ -127,6 +136,8 @@ final class PendingBatch {
 
     void leaveSharedBatch() {
         if (shared != null) {
+            entry = KafkaBatchBuilder.extract(
+                    BatchView.at(shared.entry(), 0), offsetDelta, recordCount(), baseTimestampMs);
             abandoned = inDoubt ? shared : null;
             shared = null;
         }
@@ -137,7 +148,7 @@ final class PendingBatch {
     }
 
     int sizeBytes() {
-        return entry.remaining();
+        return sizeBytes;
     }
 
     long remainingNanos(long nowNanos) {

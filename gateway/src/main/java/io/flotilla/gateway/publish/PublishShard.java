@@ -51,8 +51,8 @@ final class PublishShard {
     }
 
     /** @param toAdvance receives the writers that got a batch */
-    void enqueue(LoopShards.Submission request, Set<PartitionWriter> toAdvance) {
-        lastSubmitNanos = context.clock().nanos();
+    void enqueue(LoopShards.Submission request, Set<PartitionWriter> toAdvance, long nowNanos) {
+        lastSubmitNanos = nowNanos;
         if (writers.isEmpty()) {
             loop.after(TICK_NANOS, this::tick);
         }

@@ -9,7 +9,7 @@ import java.util.List;
 
 /**
  * One stored batch with the records of several {@link PendingBatch}es, under the sequence of the first. Its bytes never
- * change. The members keep their own bytes, deadlines and outcomes, and leave it if it was certainly not stored. See
+ * change. The members keep their own deadlines and outcomes, and leave it if it was certainly not stored. See
  * docs/design/gateway.md. Confined to the loop.
  */
 final class SharedBatch {

@@ -106,12 +106,29 @@ public final class KafkaBatchBuilder {
             contentBytes += batch.uncompressedSize();
         }
         var merged = new KafkaBatchBuilder(records, contentBytes, batches.get(0).baseTimestampMs());
-        batches.forEach(merged::addAll);
+        batches.forEach(batch -> merged.add(batch, batch.recordsPosition(), batch.end()));
         return merged.build();
     }
 
-    private void addAll(BatchView batch) {
-        var cursor = new ProtoCursor(batch.buffer(), batch.recordsPosition(), batch.end());
+    /** Restores one of the entries that were passed to {@link #merge}, given its base timestamp. */
+    public static ByteBuffer extract(BatchView merged, int firstRecord, int records, long baseTimestampMs) {
+        var cursor = new ProtoCursor(merged.buffer(), merged.recordsPosition(), merged.end());
+        int from = skipRecords(cursor, firstRecord);
+        int to = skipRecords(cursor, records);
+        var batch = new KafkaBatchBuilder(records, to - from, baseTimestampMs);
+        batch.add(merged, from, to);
+        return batch.build();
+    }
+
+    private static int skipRecords(ProtoCursor cursor, int records) {
+        for (int i = 0; i < records; i++) {
+            cursor.advance((int) Varint.unZigZag(cursor.readVarint()));
+        }
+        return cursor.position();
+    }
+
+    private void add(BatchView batch, int from, int to) {
+        var cursor = new ProtoCursor(batch.buffer(), from, to);
         while (cursor.hasMore()) {
             int length = (int) Varint.unZigZag(cursor.readVarint());
             int recordEnd = cursor.advance(1) + length;
