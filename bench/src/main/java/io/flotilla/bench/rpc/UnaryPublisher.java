@@ -1,6 +1,6 @@
 package io.flotilla.bench.rpc;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.bench.load.LoadPublisher;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
@@ -26,7 +26,7 @@ public final class UnaryPublisher implements LoadPublisher {
     static PublishRequest request(String topic, List<byte[]> values) {
         PublishRequest.Builder request = PublishRequest.newBuilder().setTopic(topic);
         for (byte[] value : values) {
-            request.addRecords(PublishRecord.newBuilder().setValue(ByteString.copyFrom(value)));
+            request.addRecords(PublishRecord.newBuilder().setValue(UnsafeByteOperations.unsafeWrap(value)));
         }
         return request.build();
     }
