@@ -105,6 +105,16 @@ final class OrderedSession implements PublishSession {
     }
 
     @Override
+    public int batchBytesMax(String topic) {
+        return context.image()
+                .get()
+                .topics()
+                .named(topic)
+                .map(router::batchBytesMax)
+                .orElse(0);
+    }
+
+    @Override
     public void cancel() {
         abort.cancel();
     }

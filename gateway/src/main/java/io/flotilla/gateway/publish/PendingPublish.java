@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Collects the results of one request. Owned by its session until it is started, then by one loop. */
 final class PendingPublish {
     /** Only this many failed records get an error message, so that a response with 10,000 stays below 1 MiB. */
-    private static final int MESSAGES_MAX = 100;
+    static final int MESSAGES_MAX = 100;
 
     private static final int MESSAGE_CHARS_MAX = 1_000;
 
@@ -114,9 +114,35 @@ final class PendingPublish {
                 .setNextProducerToken(nextToken);
         if (firstError != null) {
             Outcome outcome = acknowledged > 0 || anyUnknown ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
-            builder.setError(toMessage(firstError, failed + " of " + results.length + " records failed; ", outcome));
+            builder.setError(summary(firstError, failed, results.length, outcome));
         }
         response.complete(builder.build());
+    }
+
+    /** The response to a request without a token that had only the records from {@code start} to {@code end}. */
+    static PublishResponse part(PublishResponse whole, int start, int end) {
+        PublishResponse.Builder part = PublishResponse.newBuilder();
+        Error first = null;
+        int failures = 0;
+        int notApplied = 0;
+        for (int i = start; i < end; i++) {
+            PublishResult result = whole.getResults(i);
+            part.addResults(result);
+            if (result.hasError()) {
+                first = first == null ? result.getError() : first;
+                failures++;
+                notApplied += Errors.ofMessage(result.getError()).outcome() == Outcome.NOT_APPLIED ? 1 : 0;
+            }
+        }
+        if (first != null) {
+            Outcome outcome = notApplied == end - start ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
+            part.setError(summary(Errors.ofMessage(first), failures, end - start, outcome));
+        }
+        return part.build();
+    }
+
+    private static Error summary(FlotillaError first, int failures, int records, Outcome outcome) {
+        return toMessage(first, failures + " of " + records + " records failed; ", outcome);
     }
 
     /** Drops the leader hint: the caller may use any broker. */

@@ -148,6 +148,11 @@ final class PublishRouter {
         afterRead.execute(loop::wakeUp);
     }
 
+    int batchBytesMax(TopicImage topic) {
+        return BatchEncoder.batchBytesMax(
+                topics.computeIfAbsent(topic, this::newState).settings());
+    }
+
     private TopicState newState(TopicImage topic) {
         return new TopicState(
                 topic.settings(), new StickyPartitioner(context.clock().nanos()));

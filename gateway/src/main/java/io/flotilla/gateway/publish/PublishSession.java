@@ -11,6 +11,9 @@ public interface PublishSession {
     /** Estimates the heap that the request takes beyond its bytes, until its response has been sent. */
     long overheadBytes(RawPublishRequest request);
 
+    /** The size at which records for the topic are split into batches; 0 if this broker does not know the topic. */
+    int batchBytesMax(String topic);
+
     /** The client is gone: drops the records that were not sent yet. */
     void cancel();
 }

@@ -89,7 +89,7 @@ public final class PublishValidator {
 
     /** @param level 0 while there is no metadata, which fails later as retriable */
     static void checkDelays(RawPublishRequest request, int level) {
-        for (int i = 0; i < request.recordCount(); i++) {
+        for (int i = 0; request.hasAnyDelay() && i < request.recordCount(); i++) {
             if (request.hasDelay(i) && level > 0 && level < FeatureRange.QUEUES) { // an older leader would ignore it
                 throw recordError(
                         i,

@@ -9,6 +9,7 @@ import io.flotilla.proto.v1.PublishRequest;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +62,8 @@ public final class RawPublishRequest {
     private int timeoutMs;
     private int recordCount;
     private int recordsStart;
+    private int recordsEnd;
+    private boolean anyDelay;
 
     /** The first record with a malformed {@link RecordDelay} header, and its defect. */
     private int malformedDelayRecord = -1;
@@ -110,6 +113,22 @@ public final class RawPublishRequest {
         return raw;
     }
 
+    /** The first request, with the records of all. */
+    static RawPublishRequest concatenate(List<RawPublishRequest> requests) {
+        RawPublishRequest first = requests.get(0);
+        int trailingBytes = first.bytes.length - first.recordsEnd;
+        int size = first.recordsStart + trailingBytes;
+        for (RawPublishRequest request : requests) {
+            size += request.recordsEnd - request.recordsStart;
+        }
+        ByteBuffer all = ByteBuffer.allocate(size).put(first.bytes, 0, first.recordsStart);
+        for (RawPublishRequest request : requests) {
+            all.put(request.bytes, request.recordsStart, request.recordsEnd - request.recordsStart);
+        }
+        return new RawPublishRequest(
+                all.put(first.bytes, first.recordsEnd, trailingBytes).array());
+    }
+
     private void readFields() {
         while (input.hasField(bytes.length)) {
             switch (input.tag()) {
@@ -119,6 +138,7 @@ public final class RawPublishRequest {
                         recordsStart = input.position() - 1;
                     }
                     input.skipBytes();
+                    recordsEnd = input.position();
                 }
                 case TOKEN_TAG -> producerToken = readString();
                 case SEQUENCE_TAG -> {
@@ -175,6 +195,7 @@ public final class RawPublishRequest {
         index[row + FIELDS] = fields;
         index[row + HEADER_COUNT] = headers;
         if (hasDelay(record)) {
+            anyDelay = true;
             headers++;
             headerBytes += KafkaBatchBuilder.fieldBytes(DELAY_KEY.length)
                     + KafkaBatchBuilder.fieldBytes(delayText(record).length);
@@ -212,6 +233,7 @@ public final class RawPublishRequest {
                 && Arrays.equals(bytes, key, key + keyLength, DELAY_KEY, 0, DELAY_KEY.length)) {
             malformedDelay = RecordDelay.validate(ByteBuffer.wrap(bytes, value, Math.max(0, valueLength)));
             malformedDelayRecord = record;
+            anyDelay = true;
         }
         return KafkaBatchBuilder.fieldBytes(keyLength) + KafkaBatchBuilder.fieldBytes(valueLength);
     }
@@ -310,6 +332,11 @@ public final class RawPublishRequest {
 
     long timestampMs(int record) {
         return timestampsMs[record];
+    }
+
+    /** Whether a record has a delay_ms or a delay header. */
+    boolean hasAnyDelay() {
+        return anyDelay;
     }
 
     boolean hasDelay(int record) {

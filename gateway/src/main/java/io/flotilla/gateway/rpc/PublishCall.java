@@ -4,15 +4,20 @@ import io.flotilla.broker.request.network.CallControl;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.PublishSession;
 import io.flotilla.gateway.publish.RawPublishRequest;
+import io.flotilla.gateway.publish.RequestGroup;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.wire.IncomingMarshaller;
 import io.flotilla.model.wire.MessageBytes;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.PublishResponse;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -56,29 +61,30 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
 
     private final AtomicBoolean completionScheduled = new AtomicBoolean();
     private long inFlightBytes;
+    private int inFlightRequests;
 
     /** gRPC has been asked for a message and has not delivered it yet. */
     private boolean reading = true;
 
     private boolean halfClosed;
 
+    /** The requests that have been read and not yet published. */
+    private @Nullable InFlight collecting;
+
     private static final class InFlight {
-        final CompletableFuture<PublishResponse> response;
-        final long bytes;
-        final long overheadBytes;
-        final Runnable releaseRequest;
+        final RequestGroup group;
+
+        /** One for each request. */
+        final List<Runnable> releases = new ArrayList<>(1);
+
+        long bytes;
+        long overheadBytes;
         long chargedBytes;
+        volatile @Nullable PublishResponse response;
         boolean responded;
 
-        InFlight(
-                CompletableFuture<PublishResponse> response,
-                int requestBytes,
-                long overheadBytes,
-                Runnable releaseRequest) {
-            this.response = response;
-            this.bytes = requestBytes + overheadBytes;
-            this.overheadBytes = overheadBytes;
-            this.releaseRequest = releaseRequest;
+        InFlight(RequestGroup group) {
+            this.group = group;
         }
     }
 
@@ -123,28 +129,57 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
     }
 
     @Override
-    public void onMessage(RawPublishRequest request) {
+    public synchronized void onMessage(RawPublishRequest request) {
+        InFlight added = collecting;
+        if (added == null || !added.group.tryAdd(request)) {
+            publishCollected();
+            added = new InFlight(new RequestGroup(session, request));
+            collecting = added;
+            inFlight.add(added);
+        }
+        retain(request, added);
+        reading = false;
+        if (unary || !added.group.isJoinable()) {
+            publishCollected();
+        } else if (added.releases.size() == 1) {
+            eventLoop.execute(this::publishCollected); // once the requests that have arrived are read
+        }
+        drain();
+    }
+
+    private void retain(RawPublishRequest request, InFlight target) {
         long overheadBytes = session.overheadBytes(request);
         long unreservedBytes = sink.memory().shrinkOverhead(overheadBytes);
-        var added = new InFlight(
-                session.publish(request),
-                request.sizeBytes(),
-                overheadBytes,
-                sink.memory().retainRequest());
-        added.chargedBytes = unreservedBytes;
         sink.memory().charge(unreservedBytes);
-        synchronized (this) {
-            inFlight.add(added);
-            inFlightBytes += added.bytes;
-            reading = false;
+        target.releases.add(sink.memory().retainRequest());
+        target.bytes += request.sizeBytes() + overheadBytes;
+        target.overheadBytes += overheadBytes;
+        target.chargedBytes += unreservedBytes;
+        inFlightBytes += request.sizeBytes() + overheadBytes;
+        inFlightRequests++;
+    }
+
+    private synchronized void publishCollected() {
+        InFlight collected = collecting;
+        if (collected == null) {
+            return;
         }
-        var unused = added.response.thenRun(() -> {
-            completed.add(added);
+        collecting = null;
+        CompletableFuture<PublishResponse> published;
+        try {
+            published = collected.group.publish();
+        } catch (RuntimeException e) { // the event loop would only log it, and the call would wait forever
+            collected.releases.forEach(Runnable::run);
+            sink.fail(StatusErrors.ofFailure(e));
+            throw e;
+        }
+        var unused = published.thenAccept(response -> {
+            collected.response = response;
+            completed.add(collected);
             if (!completionScheduled.getAndSet(true)) {
                 eventLoop.execute(this::onCompleted);
             }
         });
-        drain();
     }
 
     /**
@@ -154,7 +189,7 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
     private void onCompleted() {
         completionScheduled.set(false);
         for (InFlight request = completed.poll(); request != null; request = completed.poll()) {
-            request.releaseRequest.run();
+            request.releases.forEach(Runnable::run);
             respondOrCharge(request);
         }
     }
@@ -168,16 +203,17 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
     }
 
     private synchronized void drain() {
-        while (!inFlight.isEmpty() && inFlight.element().response.isDone() && (unary || sink.isReady())) {
+        while (!inFlight.isEmpty() && inFlight.element().response != null && (unary || sink.isReady())) {
             InFlight done = inFlight.remove();
             inFlightBytes -= done.bytes;
+            inFlightRequests -= done.releases.size();
             done.responded = true;
             sink.memory().release(done.chargedBytes);
-            respond(done.response.join());
+            done.group.split(Objects.requireNonNull(done.response), this::respond);
         }
         if (halfClosed && inFlight.isEmpty()) {
             sink.complete();
-        } else if (!unary && !reading && inFlight.size() < REQUESTS_MAX && inFlightBytes < BYTES_MAX) {
+        } else if (!unary && !reading && inFlightRequests < REQUESTS_MAX && inFlightBytes < BYTES_MAX) {
             reading = true;
             call.request(1);
         }

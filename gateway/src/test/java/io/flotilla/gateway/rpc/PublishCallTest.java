@@ -14,8 +14,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -70,6 +72,26 @@ class PublishCallTest {
     }
 
     @Test
+    void requestsThatArriveTogetherArePublishedOnceAndCountSeparately() {
+        Queue<Runnable> eventLoop = new ArrayDeque<>();
+        requested = 0;
+        var call = new PublishCall(new RecordingCall(), new ManualSession(), eventLoop::add, length -> 1);
+        call.onMessage(request(1));
+        call.onMessage(request(1));
+        eventLoop.remove().run();
+        assertThat(pending).hasSize(1);
+        pending.get(0).complete(response(0).toBuilder().mergeFrom(response(1)).build());
+        eventLoop.remove().run();
+        assertThat(sent).containsExactly(response(0), response(1));
+
+        for (int i = 0; i < PublishCall.REQUESTS_MAX; i++) {
+            call.onMessage(request(1));
+        }
+
+        assertThat(requested).isEqualTo(2 + PublishCall.REQUESTS_MAX);
+    }
+
+    @Test
     void cancellationReachesTheSession() {
         stream.onMessage(request(1));
         stream.onCancel();
@@ -99,6 +121,11 @@ class PublishCallTest {
         @Override
         public long overheadBytes(RawPublishRequest request) {
             return 1;
+        }
+
+        @Override
+        public int batchBytesMax(String topic) {
+            return 1 << 20;
         }
 
         @Override
