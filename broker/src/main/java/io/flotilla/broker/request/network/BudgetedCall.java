@@ -235,7 +235,7 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
             var schema = (ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor());
             try {
                 long decodedBytes = DecodedSize.estimate(
-                        message, schema.getMethodDescriptor().getInputType());
+                        message, () -> schema.getMethodDescriptor().getInputType());
                 if (decodedBytes > DecodedSize.BYTES_MAX) {
                     refuse(
                             ErrorCode.INVALID_REQUEST,

@@ -7,6 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ final class DecodedSize {
     }
 
     /** Excludes the contents of strings and byte arrays. Restores the stream's position, using mark and reset. */
-    static long estimate(InputStream message, Descriptor type) throws IOException {
+    static long estimate(InputStream message, Supplier<Descriptor> type) throws IOException {
         int length = message.available();
         if (length < SCAN_BYTES_MIN) {
             return (long) length * TYPICAL_EXPANSION;
@@ -47,7 +48,7 @@ final class DecodedSize {
         DecodedSize size = new DecodedSize(message);
         message.mark(length + 1);
         try {
-            size.scan(type, 0);
+            size.scan(type.get(), 0);
         } catch (InvalidProtocolBufferException malformed) {
             // The service's parser stops at the same byte and reports it.
         }
