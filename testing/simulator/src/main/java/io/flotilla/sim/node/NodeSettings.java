@@ -37,6 +37,9 @@ public record NodeSettings(
 
     private static final int SEGMENT_BYTES_MIN = 1_500;
 
+    /** Multiples of this set {@code compression.type}. The seeds that SimulationTest pins are not among them. */
+    private static final int CODEC_SEED_INTERVAL = 8;
+
     public NodeSettings {
         nodes = List.copyOf(nodes);
         voters = List.copyOf(voters);
@@ -87,7 +90,7 @@ public record NodeSettings(
      *
      * @param parks whether share partitions have so little memory that they park a few dozen records
      */
-    NodeConfig config(int id, String rack, boolean parks) {
+    NodeConfig config(int id, String rack, boolean parks, long seed) {
         String unlimited = String.valueOf(1L << 50); // the default depends on the heap size
         String controllers = voters.stream()
                 .map(voter -> Node.internalEndpoint(voter).toString())
@@ -101,6 +104,7 @@ public record NodeSettings(
                         "listeners",
                         "CLIENT://" + Node.clientEndpoint(id) + ",INTERNAL://" + Node.internalEndpoint(id)),
                 Map.entry("controller.quorum.bootstrap.servers", controllers),
+                Map.entry("compression.type", compressionType(id, seed)),
                 Map.entry("log.dirs", "unused"),
                 Map.entry("broker.clock.skew.max.ms", "3600000"), // small clock jumps must not stop expiry
                 Map.entry("network.memory.max.bytes", String.valueOf(64 << 20)),
@@ -120,6 +124,12 @@ public record NodeSettings(
         } catch (ConfigException e) {
             throw new IllegalStateException(e);
         }
+    }
+
+    /** The brokers' codecs differ, so that a retry at a new leader gets another one than the stored batch has. */
+    private static String compressionType(int id, long seed) {
+        List<String> types = List.of("producer", "gzip", "lz4", "uncompressed");
+        return types.get(seed % CODEC_SEED_INTERVAL == 0 ? id % types.size() : 0);
     }
 
     public NodeSettings withoutScrub() {

@@ -160,7 +160,12 @@ public final class NodeWiring {
         LogManager logs = new LogManager(directories);
         logs.recover(directory -> Runnable::run).toCompletableFuture().join();
         boolean parks = env.world().random("share memory").nextInt(3) > 0;
-        NodeConfig config = env.settings().config(node.id(), Racks.of(env.world(), node.id()), parks);
+        NodeConfig config = env.settings()
+                .config(
+                        node.id(),
+                        Racks.of(env.world(), node.id()),
+                        parks,
+                        env.world().seed());
         BrokerPorts ports = ports();
         NodeSecurity security = NodeSecurity.withoutTls(config.security(), ports.clock());
         BrokerContext context = new BrokerContext(config, ports, security);

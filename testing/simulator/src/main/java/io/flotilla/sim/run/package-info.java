@@ -21,7 +21,7 @@
  * <p>The last four also delay and repeat calls between brokers. {@code Outcome} decides whether a seed is vacuous.
  *
  * <p>One seed in four of every kind ({@code --upgrades}) starts at a released feature level, and raises it during the
- * faults. {@code sim.upgrade} has their invariants.
+ * faults. {@code sim.upgrade} has their invariants. In every eighth seed, the brokers set {@code compression.type}.
  *
  * <p>Most invariants are classes of the same name in {@code sim.invariant}, {@code sim.group}, {@code sim.transaction}
  * and {@code sim.queue}, and {@code sim.kv} lists its own. The others are:

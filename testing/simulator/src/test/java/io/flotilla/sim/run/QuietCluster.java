@@ -19,12 +19,20 @@ public final class QuietCluster {
     private static final TopicPlan TOPIC = new TopicPlan("t", 1, 3, 2, Durability.SYNCED);
 
     public final List<String> trace = new ArrayList<>();
-    public final World world = new World(1, new Trace(trace::add));
-    final Cluster cluster = new Cluster(world, new NodeSettings(NODES, NODES, 1, 1, 1 << 20, false, 0, 1, false));
-    public final ClusterView view = cluster;
-    public final Operator operator = new Operator(world, cluster.machines(), cluster::image);
+    public final World world;
+    final Cluster cluster;
+    public final ClusterView view;
+    public final Operator operator;
 
     public QuietCluster() {
+        this(1);
+    }
+
+    QuietCluster(long seed) {
+        world = new World(seed, new Trace(trace::add));
+        cluster = new Cluster(world, new NodeSettings(NODES, NODES, 1, 1, 1 << 20, false, 0, 1, false));
+        view = cluster;
+        operator = new Operator(world, cluster.machines(), cluster::image);
         cluster.machines().forEach(Node::start);
         operator.want(TOPIC);
         run(6, () -> {});
