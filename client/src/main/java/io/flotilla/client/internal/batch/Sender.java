@@ -102,6 +102,9 @@ public final class Sender implements RecordRouter.Rejections {
         counters.settle(now);
         followView(); // first, so that no new record is queued for a deleted topic
         accept();
+        if (transaction != null && transaction.isStalled(now)) {
+            metadata.followBrokers(); // no topic is followed before the first record
+        }
         long wait = metadata.advance(now);
         wait = Math.min(wait, router.expire(now));
         wait = Math.min(wait, expire(now));

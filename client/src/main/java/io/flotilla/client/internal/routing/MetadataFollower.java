@@ -44,6 +44,9 @@ public final class MetadataFollower {
     /** A suspicion that returns this soon counts as unbroken: the next step of a transaction has stalled too. */
     private static final long RELAPSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
 
+    /** Not a valid topic name. A watch without any name would get all topics. */
+    private static final String NO_TOPIC = "(none)";
+
     private static final long NEVER = Long.MAX_VALUE;
     private static final long NO_PAUSE_DUE = -1;
 
@@ -71,6 +74,7 @@ public final class MetadataFollower {
     /** The broker of the last watch, which the rotation skips. */
     private @Nullable Endpoint previous;
 
+    private boolean followsBrokers;
     private int ring;
     private long now;
     private long notBeforeNanos;
@@ -228,10 +232,21 @@ public final class MetadataFollower {
             point = Point.NONE;
             run.clear();
             if (attempt != null) {
-                Endpoint same = attempt.broker;
+                Endpoint next = preferred == null ? attempt.broker : preferred;
                 leave(true);
-                preferred = same;
+                preferred = next;
             }
+        }
+    }
+
+    /**
+     * Watches the brokers even if no topic is followed, so that a call to one that gets fenced fails at once. Such a
+     * watch skips the server that {@link #findLiveBootstrapServer} chose, which may be the one that holds the call.
+     */
+    public void followBrokers() {
+        if (topics.isEmpty() && !followsBrokers) {
+            followsBrokers = true;
+            ring++;
         }
     }
 
@@ -277,7 +292,7 @@ public final class MetadataFollower {
     /** Runs all due work. Returns nanoseconds until the next timer. */
     public long advance(long nowNanos) {
         now = nowNanos;
-        if (topics.isEmpty()) {
+        if (topics.isEmpty() && !followsBrokers) {
             return NEVER;
         }
         Attempt current = attempt;
@@ -352,8 +367,8 @@ public final class MetadataFollower {
         attempt = next;
         previous = next.broker;
         run.clear();
-        WatchTransport.Watch watch =
-                transport.open(next.broker, new WatchTransport.Request(List.copyOf(topics), point), next);
+        List<String> names = topics.isEmpty() ? List.of(NO_TOPIC) : List.copyOf(topics);
+        WatchTransport.Watch watch = transport.open(next.broker, new WatchTransport.Request(names, point), next);
         if (attempt == next) {
             next.watch = watch;
         } else {
@@ -441,5 +456,6 @@ public final class MetadataFollower {
             attempt = null;
         }
         topics.clear();
+        followsBrokers = false;
     }
 }

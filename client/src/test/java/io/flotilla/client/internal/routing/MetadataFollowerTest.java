@@ -426,6 +426,26 @@ class MetadataFollowerTest {
     }
 
     @Test
+    void brokersAreWatchedOnAnotherServerUntilTheFirstTopicIsFollowed() {
+        var live = follower.findLiveBootstrapServer();
+        brokers.probes.get(0).alive();
+
+        follower.followBrokers();
+        after(0);
+        assertThat(brokers.opened).singleElement().isNotEqualTo(live.join());
+        assertThat(brokers.lastRequest().topics()).as("empty means all").isNotEmpty();
+        brokers.listener.updated(update(5, true));
+
+        follower.prefer(live.join());
+        follower.follow("songs");
+        follower.followBrokers();
+        after(0);
+        assertThat(brokers.opened).hasSize(2).endsWith(live.join());
+        assertThat(brokers.lastRequest().topics()).containsExactly("songs");
+        assertThat(follower.isComplete()).isFalse();
+    }
+
+    @Test
     void bootstrapServerIsChosenOnceBothProbesHaveFailed() {
         var live = follower.findLiveBootstrapServer();
 
