@@ -1,8 +1,11 @@
 package io.flotilla.broker.peer;
 
+import io.flotilla.model.wire.StatusErrors;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.slf4j.Logger;
 
 /** Combinators that {@link CompletableFuture} lacks. */
 public final class CompletableFutures {
@@ -19,5 +22,19 @@ public final class CompletableFutures {
         CompletableFuture<R> result = source.thenApply(function);
         var unused = result.whenComplete((value, failure) -> source.cancel(false));
         return result;
+    }
+
+    /**
+     * Ends a chain of callbacks whose result is not read, and that would therefore hide their exceptions. A
+     * cancellation is not logged.
+     *
+     * @param action completes "unexpected error while", and is followed by the subject
+     */
+    public static void logFailure(CompletableFuture<?> chain, Logger log, String action, Object subject) {
+        var unused = chain.whenComplete((value, failure) -> {
+            if (failure != null && !(StatusErrors.unwrap(failure) instanceof CancellationException)) {
+                log.error("unexpected error while {} {}", action, subject, failure);
+            }
+        });
     }
 }

@@ -28,12 +28,14 @@ import io.flotilla.broker.coordinator.transaction.core.Enlistment;
 import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
 import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.broker.storage.directory.SpaceUse;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StatusErrors;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -42,12 +44,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Coordinates the groups of the offsets partitions that this broker leads, on a {@link CoordinatorRuntime}. Any thread
  * may call it; callbacks and streams are called on their shard's loop, or on the caller's thread if its queue is full.
  */
 public final class GroupCoordinatorService implements Coordinator {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinatorService.class);
 
     private static final long RETRY_AFTER_MS = 50;
 
@@ -130,12 +135,13 @@ public final class GroupCoordinatorService implements Coordinator {
         ProducerIdAndEpoch producer = enlistment.producer();
         var number = new CompletableFuture<Long>();
         var written = new CompletableFuture<Runnable>();
-        var unused = number.thenAccept(known -> submitCommit(
+        var submitted = number.thenAccept(known -> submitCommit(
                 commit.group(),
                 (core, now) -> core.commit(commit, new TransactionRef(producer.id(), producer.epoch(), known), now),
                 ResultCallback.of(
                         results -> written.complete(() -> callback.onResult(results)),
                         error -> written.complete(() -> callback.onFailure(error)))));
+        CompletableFutures.logFailure(submitted, LOG, "writing transactional offsets of group", commit.group());
         var failed = new AtomicBoolean();
         Consumer<FlotillaError> fail = error -> {
             if (failed.compareAndSet(false, true)) {
@@ -157,7 +163,16 @@ public final class GroupCoordinatorService implements Coordinator {
                 ResultCallback.of(
                         confirmed -> {
                             number.complete(confirmed);
-                            var unusedResponse = written.thenAccept(Runnable::run);
+                            var responded = submitted
+                                    .thenCompose(none -> written)
+                                    .exceptionally(failure -> () -> {
+                                        if (!number.isCancelled()) {
+                                            fail.accept(StatusErrors.ofFailure(failure));
+                                        }
+                                    })
+                                    .thenAccept(Runnable::run);
+                            CompletableFutures.logFailure(
+                                    responded, LOG, "responding to an offset commit of group", commit.group());
                         },
                         error -> onNotEnlisted(commit.group(), error, fail)));
     }

@@ -17,6 +17,7 @@ import io.flotilla.broker.coordinator.transaction.core.TransactionSettings;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -31,12 +32,15 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Coordinates the transactional ids of the __transaction_state partitions that this broker leads, on a
  * {@link CoordinatorRuntime}. Checks no ACLs. Any thread may call it; callbacks run on any thread.
  */
 public final class TransactionCoordinatorService implements Coordinator {
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionCoordinatorService.class);
 
     private static final long ID_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -191,14 +195,16 @@ public final class TransactionCoordinatorService implements Coordinator {
         }
         CompletableFuture<Long> allocation = dependencies.producerIds().get();
         ControlLoop.Timer timer = dependencies.timers().after(ID_WAIT_NANOS, () -> allocation.cancel(false));
-        var unused = allocation.whenComplete((allocated, failure) -> {
+        var handled = allocation.handle((allocated, failure) -> {
             timer.cancel();
             if (failure == null) {
                 request.accept(TransactionalProducerIds.of(allocated, location.partition()));
             } else {
                 callback.onFailure(TransactionErrors.noProducerId());
             }
+            return null;
         });
+        CompletableFutures.logFailure(handled, LOG, "assigning a producer id to", id);
     }
 
     private void withState(

@@ -12,6 +12,7 @@ import io.flotilla.broker.coordinator.share.core.RangeAck;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.ShareHeartbeat;
 import io.flotilla.broker.coordinator.share.core.ShareMembers;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
@@ -32,6 +33,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The requests of Kafka's share consumer, for the groups that this broker coordinates and the partitions that it leads.
@@ -42,6 +45,8 @@ public record KafkaShareApi(
         SharePartitionManager partitions,
         Authorizer acls,
         Supplier<MetadataImage> image) {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaShareApi.class);
+
     /** Needs READ on the group, and DESCRIBE on the topics that the heartbeat names. */
     public CompletableFuture<ShareHeartbeat.Result> heartbeat(
             String group, ShareHeartbeat heartbeat, CallContext caller) {
@@ -104,7 +109,7 @@ public record KafkaShareApi(
         CompletableFuture<AcquireResult> acquired = partitions.acquire(group, allowed, params, waitMs);
         var result = new CompletableFuture<AcquireResult>();
         var unused = result.whenComplete((done, failure) -> acquired.cancel(false));
-        var unusedAcquired = acquired.thenAccept(found -> {
+        var delivered = acquired.thenAccept(found -> {
             AcquireResult.Locked locked = found.locked();
             errors.putAll(found.errors());
             boolean deliver = locked != null
@@ -116,6 +121,7 @@ public record KafkaShareApi(
                 undo(group, locked, 0);
             }
         });
+        CompletableFutures.logFailure(delivered, LOG, "delivering records to share group", group);
         return result;
     }
 

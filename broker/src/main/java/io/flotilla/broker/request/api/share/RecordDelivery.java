@@ -9,6 +9,7 @@ import io.flotilla.broker.coordinator.share.core.LockAck;
 import io.flotilla.broker.coordinator.share.core.LockAction;
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.error.ErrorCode;
@@ -25,12 +26,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One AcquireRecords request at a leader: locks records, reads them, and returns the locks of those that it cannot
  * deliver.
  */
 final class RecordDelivery {
+    private static final Logger LOG = LoggerFactory.getLogger(RecordDelivery.class);
 
     private static final int BYTES_MAX = 1 << 20;
 
@@ -72,12 +76,12 @@ final class RecordDelivery {
                 request.getWaitMs(),
                 request.hasWokenBy() ? ShareGroups.partitionId(request.getWokenBy()) : null);
         var unused = response.whenComplete((done, failure) -> acquired.cancel(false));
-        var unusedRead = acquired.thenAccept(result -> {
+        var started = acquired.thenAccept(result -> {
             AcquireResult.Locked locked = result.locked();
             if (locked != null) {
-                var unusedLoad = locked.reader()
+                logFailure(locked.reader()
                         .load(readers, locked.acquisition().records())
-                        .thenAccept(executor -> reserveAndRead(locked, executor));
+                        .thenAccept(executor -> reserveAndRead(locked, executor)));
             } else {
                 AcquiredRecords.Builder none = AcquiredRecords.newBuilder();
                 if (result.wokenBy() != null) {
@@ -91,7 +95,12 @@ final class RecordDelivery {
                 respond(none);
             }
         });
+        logFailure(started);
         return response;
+    }
+
+    private void logFailure(CompletableFuture<?> step) {
+        CompletableFutures.logFailure(step, LOG, "delivering records to share group", group);
     }
 
     private boolean respond(AcquiredRecords.Builder records) {
@@ -125,7 +134,7 @@ final class RecordDelivery {
         List<Acquisition.Delivery> deliveries = locked.acquisition().records();
         List<Long> offsets =
                 deliveries.stream().map(Acquisition.Delivery::offset).toList();
-        var unused = ShareLogReader.async(
+        var responded = ShareLogReader.async(
                         Runnable::run,
                         () -> locked.reader()
                                 .read(
@@ -133,11 +142,11 @@ final class RecordDelivery {
                                         locked.topic(),
                                         deliveries.get(0).sizeBytes(),
                                         request.getMaxRecordBytes()))
-                .whenComplete((read, failure) -> {
+                .handle((read, failure) -> {
                     if (failure != null) {
                         end(locked, offsets, LockAction.UNDO, "");
                         response.completeExceptionally(StatusErrors.unwrap(failure));
-                        return;
+                        return null;
                     }
                     end(locked, read.missing(), LockAction.GAP, "");
                     end(locked, read.tooLarge(), LockAction.RELEASE, "too large for its consumer");
@@ -151,7 +160,9 @@ final class RecordDelivery {
                                 LockAction.UNDO,
                                 "");
                     }
+                    return null;
                 });
+        logFailure(responded);
     }
 
     private AcquiredRecords.Builder records(AcquireResult.Locked locked, ShareLogReader.Read read) {
