@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * fit. Everything else already exists when it is counted, so it is <em>charged</em>; callers keep that small by obeying
  * {@link #responseAllowance} and {@link ReadAhead}. If the sum still exceeds the limit, connections are evicted.
  *
- * <p>What a {@link Response} holds beyond its allowance is <em>growth</em>. Growth delays, shrinks and evicts nothing
- * of other connections: it is left out of those decisions, and its holders are evicted first if the limit is exceeded.
+ * <p>What a {@link Response} holds beyond its allowance is <em>growth</em>. It delays no other response and lowers no
+ * allowance. If the limit is exceeded, its holders are evicted before all others that make progress.
  */
 public final class MemoryBudget {
     /** Every connection may reserve, and every stream may send, this much however busy the node is. */
@@ -190,10 +190,13 @@ public final class MemoryBudget {
 
     private void enforceLimit() {
         while (usedBytes() > limitBytes && chargedBytes - largeResponseBytes > poolBytes) {
+            if (evictOneStalledFor(EXHAUSTED_STALL_NANOS)) {
+                continue;
+            }
             if (growthBytes > 0) {
                 Connection largest = Collections.max(connections, Comparator.comparingLong(one -> one.growth));
                 largest.evict("its fetch response held the most spare memory, " + largest.growth + " bytes");
-            } else if (!evictOneStalledFor(EXHAUSTED_STALL_NANOS)) {
+            } else {
                 evictLargest();
             }
         }

@@ -200,7 +200,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void overTheLimitGrowthIsEvictedFirst() {
+    void overTheLimitGrowthIsEvictedAfterStalledClientsAndBeforeTheLargest() {
         unread("stalled", MIB);
         nowMs += STALL_MS;
         MemoryBudget.Response response = grown("grown");
@@ -208,8 +208,8 @@ class MemoryBudgetTest {
         unread("largest", 120 * MIB);
         response.release(16 * MIB);
 
-        assertThat(evicted).containsExactly("grown");
-        assertThat(budget.usedBytes()).isEqualTo(121L * MIB);
+        assertThat(evicted).containsExactly("stalled", "grown");
+        assertThat(budget.usedBytes()).isEqualTo(120L * MIB);
     }
 
     @Test
