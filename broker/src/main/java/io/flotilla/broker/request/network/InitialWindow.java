@@ -58,22 +58,21 @@ final class InitialWindow {
     }
 
     void onSettingsAcknowledged() {
-        unacknowledged--;
+        if (--unacknowledged == 0 && streamsMax == 0) {
+            readAhead.resize(0, 0);
+        }
     }
 
     /** Reserves for twice the open streams, because the client opens more before it learns of a lower window. */
     private boolean tryReserve() {
+        int heldBytes = streamsMax * RAISED_BYTES;
         streamsMax = 2 * http2.connection().numActiveStreams();
         long wanted = (long) streamsMax * RAISED_BYTES;
-        if (readAhead.resize(wanted, 0) < wanted) {
-            release();
+        if (readAhead.resize(wanted, heldBytes) < wanted) {
+            readAhead.resize(0, heldBytes); // until the client acknowledges the lower window
+            streamsMax = 0;
         }
         return streamsMax > 0;
-    }
-
-    private void release() {
-        streamsMax = 0;
-        readAhead.resize(0, 0);
     }
 
     private void startPeriod() {
@@ -86,7 +85,7 @@ final class InitialWindow {
         if (streamsMax > 0 && needed) {
             startPeriod();
         } else if (streamsMax > 0) {
-            release();
+            streamsMax = 0;
             send(RequestReader.INITIAL_WINDOW_BYTES);
         }
     }
@@ -99,7 +98,8 @@ final class InitialWindow {
     }
 
     void close() {
-        release();
+        streamsMax = 0;
+        readAhead.resize(0, 0);
         if (periodEnd != null) {
             periodEnd.cancel(false);
         }
