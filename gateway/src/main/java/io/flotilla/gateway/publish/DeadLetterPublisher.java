@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.share.DeadLetterSink;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.request.security.DeadLetterPolicy;
-import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicName;
@@ -100,36 +99,34 @@ public record DeadLetterPublisher(PublishApi publish, Supplier<MetadataImage> im
         }
         PublishRequest.Builder request = PublishRequest.newBuilder().setTopic(topic);
         entries.forEach(entry -> request.addRecords(record(group, topic, entry)));
-        return publish.open(CallContext.internal("dead-letters"))
-                .publish(RawPublishRequest.of(request.build()))
-                .thenCompose(response -> {
-                    if (!response.hasError()) {
-                        return CompletableFuture.allOf();
-                    }
-                    FlotillaError error = Errors.ofMessage(response.getError());
-                    List<Entry> failed = IntStream.range(0, entries.size())
-                            .filter(i -> response.getResultsCount() == 0
-                                    || response.getResults(i).hasError())
-                            .mapToObj(entries::get)
+        return publish.publishInternal(request.build(), "dead-letters").thenCompose(response -> {
+            if (!response.hasError()) {
+                return CompletableFuture.allOf();
+            }
+            FlotillaError error = Errors.ofMessage(response.getError());
+            List<Entry> failed = IntStream.range(0, entries.size())
+                    .filter(i -> response.getResultsCount() == 0
+                            || response.getResults(i).hasError())
+                    .mapToObj(entries::get)
+                    .toList();
+            boolean tooLarge = error.code() == ErrorCode.MESSAGE_TOO_LARGE;
+            boolean invalid = tooLarge || error.code() == ErrorCode.INVALID_RECORD;
+            List<Entry> repaired = whole
+                    ? failed
+                    : failed.stream()
+                            .map(entry -> repair(group, entry, error.code()))
                             .toList();
-                    boolean tooLarge = error.code() == ErrorCode.MESSAGE_TOO_LARGE;
-                    boolean invalid = tooLarge || error.code() == ErrorCode.INVALID_RECORD;
-                    List<Entry> repaired = whole
-                            ? failed
-                            : failed.stream()
-                                    .map(entry -> repair(group, entry, error.code()))
-                                    .toList();
-                    boolean unchanged = repaired.equals(failed);
-                    if (failed.size() > 1 && (tooLarge || (invalid && unchanged))) { // find the records at fault
-                        int half = failed.size() / 2;
-                        return send(group, topic, failed.subList(0, half), whole)
-                                .thenCompose(first -> send(group, topic, failed.subList(half, failed.size()), whole));
-                    } else if (unchanged) {
-                        failed.forEach(entry -> entry.onFailure().accept(new Failure(error.toString(), invalid)));
-                        return CompletableFuture.allOf();
-                    }
-                    return send(group, topic, repaired, whole);
-                });
+            boolean unchanged = repaired.equals(failed);
+            if (failed.size() > 1 && (tooLarge || (invalid && unchanged))) { // find the records at fault
+                int half = failed.size() / 2;
+                return send(group, topic, failed.subList(0, half), whole)
+                        .thenCompose(first -> send(group, topic, failed.subList(half, failed.size()), whole));
+            } else if (unchanged) {
+                failed.forEach(entry -> entry.onFailure().accept(new Failure(error.toString(), invalid)));
+                return CompletableFuture.allOf();
+            }
+            return send(group, topic, repaired, whole);
+        });
     }
 
     /** A repaired record has a unique key and is no tombstone, so that a compacted topic accepts and keeps it. */

@@ -6,7 +6,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.KafkaBatchBuilder;
 import io.flotilla.model.record.SparseSequence;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -136,8 +135,7 @@ final class PendingBatch {
 
     void leaveSharedBatch() {
         if (shared != null) {
-            entry = KafkaBatchBuilder.extract(
-                    BatchView.at(shared.entry(), 0), offsetDelta, recordCount(), baseTimestampMs);
+            entry = shared.extract(offsetDelta, recordCount(), baseTimestampMs);
             abandoned = inDoubt ? shared : null;
             shared = null;
         }

@@ -88,6 +88,14 @@ public final class PublishApi {
         return new OrderedSession(context, router, caller, sessions.getAndIncrement(), afterRead);
     }
 
+    /** Publishes as the broker. Completes on a gateway loop, where the caller may take long to build a retry. */
+    CompletableFuture<PublishResponse> publishInternal(PublishRequest request, String clientId) {
+        ControlLoop loop = context.loop(request.getTopic().hashCode());
+        return open(CallContext.internal(clientId))
+                .publish(RawPublishRequest.of(request))
+                .thenApplyAsync(response -> response, loop);
+    }
+
     /**
      * Publishes records that the topic has held before, and so compresses those that are too large without. They cannot
      * reach another topic that has taken its name. Errors are in the response.

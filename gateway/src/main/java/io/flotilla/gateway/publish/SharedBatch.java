@@ -16,6 +16,9 @@ final class SharedBatch {
     private final ByteBuffer entry;
     private final long sequence;
 
+    /** Empty until a member leaves. */
+    private int[] recordPositions = {};
+
     /** A member was stored alone under {@link #sequence}, so this batch is not in the log and never will be. */
     private boolean fenced;
 
@@ -62,6 +65,15 @@ final class SharedBatch {
 
     ByteBuffer entry() {
         return entry;
+    }
+
+    /** A member's own entry. */
+    ByteBuffer extract(int firstRecord, int records, long baseTimestampMs) {
+        BatchView batch = BatchView.at(entry, 0);
+        if (recordPositions.length == 0) {
+            recordPositions = KafkaBatchBuilder.recordPositions(batch);
+        }
+        return KafkaBatchBuilder.extract(batch, recordPositions, firstRecord, records, baseTimestampMs);
     }
 
     long sequence() {

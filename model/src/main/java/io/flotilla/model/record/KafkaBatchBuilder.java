@@ -110,21 +110,23 @@ public final class KafkaBatchBuilder {
         return merged.build();
     }
 
-    /** Restores one of the entries that were passed to {@link #merge}, given its base timestamp. */
-    public static ByteBuffer extract(BatchView merged, int firstRecord, int records, long baseTimestampMs) {
+    /** Where each record of an entry from {@link #merge} starts in its buffer, and where the last one ends. */
+    public static int[] recordPositions(BatchView merged) {
         var cursor = new ProtoCursor(merged.buffer(), merged.recordsPosition(), merged.end());
-        int from = skipRecords(cursor, firstRecord);
-        int to = skipRecords(cursor, records);
-        var batch = new KafkaBatchBuilder(records, to - from, baseTimestampMs);
-        batch.add(merged, from, to);
-        return batch.build();
+        var positions = new int[merged.recordCount() + 1];
+        positions[0] = cursor.position();
+        for (int i = 1; i < positions.length; i++) {
+            cursor.advance((int) Varint.unZigZag(cursor.readVarint()));
+            positions[i] = cursor.position();
+        }
+        return positions;
     }
 
-    private static int skipRecords(ProtoCursor cursor, int records) {
-        for (int i = 0; i < records; i++) {
-            cursor.advance((int) Varint.unZigZag(cursor.readVarint()));
-        }
-        return cursor.position();
+    /** Restores one of the entries that were passed to {@link #merge}, given its base timestamp. */
+    public static ByteBuffer extract(BatchView merged, int[] positions, int first, int records, long baseTimestampMs) {
+        var batch = new KafkaBatchBuilder(records, positions[first + records] - positions[first], baseTimestampMs);
+        batch.add(merged, positions[first], positions[first + records]);
+        return batch.build();
     }
 
     private void add(BatchView batch, int from, int to) {

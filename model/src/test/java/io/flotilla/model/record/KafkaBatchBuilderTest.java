@@ -19,10 +19,11 @@ class KafkaBatchBuilderTest {
         BatchView merged = BatchView.at(KafkaBatchBuilder.merge(views), 0);
         SparseSequence.assign(merged, 7, 11);
 
+        int[] positions = KafkaBatchBuilder.recordPositions(merged);
         int first = 0;
         for (int i = 0; i < entries.size(); i++) {
             BatchView view = views.get(i);
-            assertThat(KafkaBatchBuilder.extract(merged, first, view.recordCount(), view.baseTimestampMs()))
+            assertThat(KafkaBatchBuilder.extract(merged, positions, first, view.recordCount(), view.baseTimestampMs()))
                     .isEqualTo(entries.get(i));
             first += view.recordCount();
         }
