@@ -32,6 +32,9 @@ final class ValidationQueue {
     /** With a fast codec, this takes about as long as the two thread hand-offs would. */
     private static final int COMPRESSED_ON_LOOP_BYTES_MAX = 4 << 10;
 
+    /** Above this, a high level could take a gigabyte of tables, and keep other topics waiting for minutes. */
+    private static final int SLOW_LEVEL_BYTES_MAX = 4 << 20;
+
     /** The compressor's output, the entries, and the buffer that joins them. */
     private static final int RECOMPRESSION_COPIES = 3;
 
@@ -168,7 +171,8 @@ final class ValidationQueue {
 
         void start() {
             if (target != null) {
-                startRecompression(target);
+                boolean tooSlow = cost.bytes() > SLOW_LEVEL_BYTES_MAX && !target.isFast();
+                startRecompression(tooSlow ? CodecLevel.of(target.codec()) : target);
                 return;
             }
             ready = !cost.decompresses() && cost.bytes() <= ON_LOOP_BYTES_MAX;

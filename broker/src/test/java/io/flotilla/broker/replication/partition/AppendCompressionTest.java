@@ -140,8 +140,8 @@ class AppendCompressionTest {
     }
 
     @Test
-    void aLargeRequestIsCompressedAtTheTopicsLevel() {
-        assertThat(storedBytesOfLargeBatch(19)).isLessThan(storedBytesOfLargeBatch(3));
+    void aLargeRequestIsCompressedAtTheDefaultLevel() {
+        assertThat(storedBytesOfLargeBatch(9)).isEqualTo(storedBytesOfLargeBatch(3));
     }
 
     private long storedBytesOfLargeBatch(int zstdLevel) {
