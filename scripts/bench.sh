@@ -3,6 +3,7 @@
 #
 # Usage: bench.sh list
 #        bench.sh table [ROW...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
+#                 [--flotilla-only]
 #        bench.sh NAME... [OPTION]...
 #        bench.sh machine [--duration S] [--output FILE]
 #        bench.sh report FILE [--plots DIR] [--update PAGE]...
@@ -16,9 +17,11 @@
 #
 #   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
 #                     throughput and latency workloads
-#   table             measure and print the table of docs/benchmarks.md, or only some rows (default: 3 rounds of 4 s
+#   table             measure and print the table of docs/benchmarks.md, or only some rows (default: 3 rounds of 3 s
 #                     after 12 s of warm-up). They replace their earlier rounds in FILE (default
-#                     bench/target/table.jsonl); --update-docs rewrites the checked-in results and pages instead
+#                     bench/target/table.jsonl); --update-docs rewrites the checked-in results and pages instead.
+#                     Results of another commit or host move to FILE.old. The sustained-* rows need 48 GB of disk.
+#                     A failed row does not stop the others. --flotilla-only runs one variant, to compare two builds
 #   machine           measure raw disk and loopback rates
 #   report            print a file written by --output as a Markdown table; --plots also draws it with gnuplot, and
 #                     --update rewrites the figures of a page
@@ -39,19 +42,20 @@
 #                     Unpacks Debian's etcd, and downloads ZooKeeper, into bench/target/kv
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
 #   --base-port PORT  first of 200 ports used by the nodes (default 29000)
-#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and e2e-*,
-#                     synced,kafka for *txn-*, otherwise replicated,kafka)
+#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and e2e-*;
+#                     synced,kafka for *txn-*, sustained-*, stub-*, kafka-read-* and kafka-topic-*; otherwise
+#                     replicated,kafka). stub-publish-single and -stream also run noop, a service that stores nothing
 #   --jvm-option=OPT  JVM option for the nodes and clients of both systems; repeatable
 #   --output FILE     append one JSON object per round
 #
-# For produce-*, consume-*, ack-*, e2e-*, *txn-*, kafka-produce*, kafka-consume* and kafka-tail-*:
+# For the workloads that produce or consume for a fixed time:
 #   --warm-up S       seconds of load before measuring (default 60, at most 3600)
-#   --duration S      seconds to measure (default 20, at most 3600)
+#   --duration S      seconds to measure (default 20, at most 3600); sustained-* measure at least 30
 #   --partitions N    override the partition count (at most 10000)
-#   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*;
-#                     multiplies the producers of *txn-*
+#   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*,
+#                     stub-*, kafka-read-* and kafka-topic-*; multiplies the producers of *txn-*
 #   --rate N          override the records per second of ack-*, e2e-* and kafka-tail-* (at most 1000000)
-#   --secure          mutual TLS on every port, and ACLs; needs openssl
+#   --secure          mutual TLS on every port, and ACLs; needs openssl; not with stubs
 #   --acls N          with --secure, add this many ACLs of other principals (at most 99000)
 #   --flame-graph DIR write a CPU flame graph per process and round; Maven downloads async-profiler
 #
@@ -59,7 +63,7 @@
 #   result NAME flotilla=MEDIAN kafka=MEDIAN ratio=R unit=U
 # where a ratio above 1 means that Flotilla is better. Maven downloads Kafka's jars to bench/target/kafka.
 # Run it on an idle machine. Data goes to bench/target/work. Except in "table" and "queues", each round uses a
-# fresh cluster.
+# fresh cluster. Set FLOTILLA_LIB to measure the jars of another build.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -72,7 +76,27 @@ target=$FLOTILLA_ROOT/bench/target
 [ -d "$target/flotilla/lib" ] || "$FLOTILLA_SCRIPTS/build.sh" --bench >&2
 require_build
 
-bench() { "$(java_command)" -Xmx256m -cp "$target/flotilla/lib/*:$FLOTILLA_LIB/*" io.flotilla.bench.Main "$@"; }
+own_lib=$FLOTILLA_ROOT/cli/target/flotilla/lib
+sources=('*/src/main/*' '*pom.xml')
+if [[ " $* " == *" --update-docs "* ]]; then "$FLOTILLA_SCRIPTS/build.sh" --bench >&2; fi
+
+# Prints the last commit that changed the code, so that committing results or pages does not start a new table.
+# Jars that may differ from that commit are identified by their checksum instead.
+measured_commit() {
+  local changed
+  if [ "$FLOTILLA_LIB" -ef "$own_lib" ] &&
+    changed=$(git -C "$FLOTILLA_ROOT" status --porcelain -- "${sources[@]}" 2>/dev/null) &&
+    [ -z "$changed$(find "$FLOTILLA_ROOT"/*/src/main -newer "$own_lib" -print -quit)" ]; then
+    git -C "$FLOTILLA_ROOT" log -1 --abbrev=8 --format=%h -- "${sources[@]}"
+  else
+    say "unknown-$(cat "$FLOTILLA_LIB"/flotilla-*.jar | sha256sum | cut -c1-8)"
+  fi
+}
+
+bench() {
+  "$(java_command)" -Xmx256m -Dflotilla.bench.commit="$(measured_commit)" \
+    -cp "$target/flotilla/lib/*:$FLOTILLA_LIB/*" io.flotilla.bench.Main "$@"
+}
 
 if [ "$1" = list ] || [ "$1" = report ]; then
   if [[ " $* " == *" --plots"[\ =]* ]] && ! command -v gnuplot >/dev/null; then ensure_debian_packages gnuplot-nox >&2; fi

@@ -18,6 +18,7 @@ class MainTest {
         "--partitions=0, between 1 and 10000",
         "--connections=1001, between 1 and 1000",
         "--rate=0, between 1 and 1000000",
+        "--variants=noop, ack-rf3 has no variant noop",
         "--variants=fast, kafka-fsync"
     })
     void anInvalidOptionFailsBeforeAnyClusterStarts(String option, String message, @TempDir Path work) {

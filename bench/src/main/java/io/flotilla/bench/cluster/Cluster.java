@@ -221,6 +221,11 @@ public final class Cluster implements AutoCloseable {
         return process;
     }
 
+    /** Whether no started node has exited. */
+    public boolean isRunning() {
+        return processes.values().stream().allMatch(Process::isAlive);
+    }
+
     /** The process IDs, in node order. */
     public List<Long> pids() {
         return processes.keySet().stream().map(node -> running(node).pid()).toList();

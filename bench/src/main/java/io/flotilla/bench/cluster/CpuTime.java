@@ -44,7 +44,7 @@ public record CpuTime(double total, double compiler) {
                 / TICKS_PER_SECOND;
     }
 
-    private static double compilerSeconds(Path thread) {
+    static double compilerSeconds(Path thread) {
         try {
             return parse(Files.readString(thread.resolve("stat"))).compiler();
         } catch (IOException e) {

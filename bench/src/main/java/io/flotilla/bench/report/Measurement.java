@@ -4,15 +4,20 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.workload.Origin;
 import io.flotilla.bench.workload.Series;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 
 /**
  * All rounds of one workload that ran with the same options.
@@ -26,10 +31,13 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
     /**
      * Reads a results file written by {@code --output}, and groups its rounds by workload and options, in file order.
      * Skips blank lines and the results of {@code bench.sh machine}.
+     *
+     * @throws IOException if the rounds are from several commits or hosts
      */
     static List<Measurement> read(Path file) throws IOException {
         ObjectMapper json = new ObjectMapper();
         Map<List<Object>, Measurement> all = new LinkedHashMap<>();
+        Set<Origin> origins = new LinkedHashSet<>();
         List<String> lines = Files.readAllLines(file);
         for (int i = 0; i < lines.size(); i++) {
             String invalid = file + ", line " + (i + 1) + ": not a result; pass a file written by --output";
@@ -45,6 +53,10 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
             }
             if (!workload.matches("[a-z0-9-]+") || !round.path(VALUE).isNumber()) {
                 throw new IOException(invalid);
+            }
+            if (origins.add(Origin.of(round)) && origins.size() > 1) {
+                throw new IOException(file + ", line " + (i + 1) + ": the results mix " + origins
+                        + "; use one file per commit and host");
             }
             List<String> options = new ArrayList<>();
             round.path("options").forEach(option -> options.add(option.asText()));
@@ -78,6 +90,27 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
         return Series.median(values(variant, metric));
     }
 
+    /** The variant's median divided by the peer's; NaN unless both ran. */
+    double ratio(String variant, String peer, String metric) {
+        return Series.median(values(variant, metric)) / Series.median(values(peer, metric));
+    }
+
+    /** Whether two variants both ran, and their ranges overlap at the precision of the table. */
+    boolean ties(String variant, String peer, String metric) {
+        return reaches(values(variant, metric), values(peer, metric))
+                && reaches(values(peer, metric), values(variant, metric));
+    }
+
+    private static boolean reaches(List<Double> values, List<Double> others) {
+        return !values.isEmpty()
+                && !others.isEmpty()
+                && rounded(values.get(values.size() - 1)).compareTo(rounded(others.get(0))) >= 0;
+    }
+
+    static BigDecimal rounded(double value) {
+        return BigDecimal.valueOf(value).round(new MathContext(3));
+    }
+
     /** The value of a numeric option such as {@code --partitions}, if it was given. */
     OptionalInt option(String name) {
         return options.stream()
@@ -96,6 +129,10 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
 
     /** Whether {@code bench.sh queues} measured it. */
     boolean isQueue() {
+        return isQueue(workload);
+    }
+
+    static boolean isQueue(String workload) {
         return workload.contains("queue-");
     }
 

@@ -2,14 +2,16 @@ package io.flotilla.bench.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.workload.Origin;
 import io.flotilla.bench.workload.Series;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Writes results into the Markdown of docs/benchmarks.md and the READMEs. */
 final class Pages {
@@ -20,30 +22,91 @@ final class Pages {
     /** The place of the queue table, which is empty until it has been measured. */
     private static final Pattern QUEUES = Pattern.compile("(?s)(?<=<!-- queue results -->\n).*?(?=<!-- end -->)");
 
-    /** Three medians, followed by a comment that names their workload and metric. */
-    private static final Pattern MEDIANS = Pattern.compile("(?:\\|[^|\\n]*){3}<!-- ([a-z0-9-]+) (\\w+) -->");
+    /** A README's row: labels, two medians, verdict, CPU ratio, and a comment with the workload, metric and peer. */
+    private static final Pattern HEADLINE =
+            Pattern.compile("(?m)^(\\|.*)(?:\\|[^|\\n]*){4}(<!-- ([a-z0-9-]+) (\\w+)(?: (\\w+))? -->)");
+
+    private enum Verdict {
+        WIN("win", "领先"),
+        LOSS("loss", "落后"),
+        TIE("tie", "持平"),
+        NONE("not measured", "尚未测量");
+
+        private final String english;
+        private final String chinese;
+
+        Verdict(String english, String chinese) {
+            this.english = english;
+            this.chinese = chinese;
+        }
+
+        static Verdict of(Measurement measured, String variant, String peer, String metric) {
+            double ratio = measured.ratio(variant, peer, metric);
+            if (measured.ties(variant, peer, metric)) {
+                return TIE;
+            }
+            boolean higherIsBetter =
+                    metric.equals(Measurement.VALUE) && measured.unit().endsWith("/s");
+            return (ratio > 1) == higherIsBetter ? WIN : LOSS;
+        }
+
+        String inLanguageOf(String label) {
+            return label.codePoints().anyMatch(Character::isIdeographic) ? chinese : english;
+        }
+    }
 
     private Pages() {}
 
-    /** @throws IllegalArgumentException if the page names a figure that the results lack */
+    /** Rewrites either all queue figures or all others, so that no figure of an earlier run stays among them. */
     static String update(String page, List<Measurement> results) {
-        String table = String.join("\n", ResultTable.format(results)) + "\n\n" + conditions(results);
-        if (ResultTable.areQueues(results)) {
-            return QUEUES.matcher(page).replaceAll(Matcher.quoteReplacement("\n" + table + "\n\n"));
+        if (results.isEmpty()) {
+            throw new IllegalArgumentException("there are no results; run: bench.sh table");
         }
-        return MEDIANS.matcher(TABLE.matcher(page).replaceAll(Matcher.quoteReplacement(table)))
-                .replaceAll(row -> medians(results, row.group(1), row.group(2)));
+        String table = String.join("\n", ResultTable.format(results)) + "\n\n" + conditions(results);
+        boolean queues = ResultTable.areQueues(results);
+        String updated = queues
+                ? QUEUES.matcher(page).replaceAll(Matcher.quoteReplacement("\n" + table + "\n\n"))
+                : TABLE.matcher(page).replaceAll(Matcher.quoteReplacement(table));
+        return HEADLINE.matcher(updated)
+                .replaceAll(row -> Matcher.quoteReplacement(
+                        Measurement.isQueue(row.group(3)) == queues ? headline(row, results) : row.group()));
     }
 
-    private static String medians(List<Measurement> results, String workload, String metric) {
+    /** The workloads whose figures an updated page lacks. */
+    static List<String> unmeasured(String page, boolean queues) {
+        return HEADLINE.matcher(page)
+                .results()
+                .filter(row -> row.group().contains(Verdict.NONE.inLanguageOf(row.group(1))))
+                .map(row -> row.group(3))
+                .filter(workload -> Measurement.isQueue(workload) == queues)
+                .toList();
+    }
+
+    private static String headline(MatchResult row, List<Measurement> results) {
+        String labels = row.group(1);
+        String workload = row.group(3);
+        String metric = row.group(4);
+        String peer = Objects.requireNonNullElse(row.group(5), Variant.KAFKA.toString());
+        String own = Variant.SYNCED.toString();
         Measurement measured = results.stream()
-                .filter(candidate -> candidate.workload().equals(workload) && candidate.has(metric))
+                .filter(candidate ->
+                        candidate.workload().equals(workload) && !Double.isNaN(candidate.ratio(own, peer, metric)))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException(
-                        "the results have no " + metric + " of " + workload + "; run: bench.sh table " + workload));
-        return Stream.of(Variant.SYNCED, Variant.REPLICATED, Variant.KAFKA)
-                .map(variant -> "| " + ResultTable.round(measured.median(variant, metric)) + " ")
-                .collect(Collectors.joining("", "", "<!-- " + workload + " " + metric + " -->"));
+                .orElse(null);
+        if (measured == null) {
+            return "%s| – | – | %s | – %s".formatted(labels, Verdict.NONE.inLanguageOf(labels), row.group(2));
+        }
+        String cpu = ResultTable.cpuMetric(measured)
+                .map(cost -> ResultTable.ratio(measured, own, peer, cost, Verdict.TIE.inLanguageOf(labels)))
+                .orElse("–");
+        return "%s| %s | %s | %s | %s %s"
+                .formatted(
+                        labels,
+                        ResultTable.round(measured.median(Variant.SYNCED, metric)),
+                        ResultTable.round(Series.median(measured.values(peer, metric))),
+                        Verdict.of(measured, own, peer, metric).inLanguageOf(labels),
+                        cpu,
+                        row.group(2));
     }
 
     private static String conditions(List<Measurement> results) {
@@ -51,7 +114,7 @@ final class Pages {
                 results.stream().flatMap(measured -> measured.rounds().stream()).toList();
         return String.format(
                 Locale.ROOT,
-                "Measured with %s, on %s cores and Java %s, at a median load average of %.1f.",
+                "Measured with %s at %s: %s cores and Java %s, at a median load average of %.1f.",
                 distinct(
                         results.stream()
                                 .filter(measured -> !measured.values(Variant.KAFKA, Measurement.VALUE)
@@ -60,6 +123,7 @@ final class Pages {
                         measured -> "`--rounds="
                                 + measured.values(Variant.KAFKA, Measurement.VALUE)
                                         .size() + " " + String.join(" ", measured.options()) + "`"),
+                Origin.of(rounds.get(0)),
                 distinct(rounds, round -> round.path("cores").asText()),
                 distinct(rounds, round -> round.path("java").asText().split("[+-]", 2)[0]),
                 Series.median(rounds.stream()

@@ -6,8 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -35,8 +37,16 @@ public final class ReportCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         List<Measurement> measurements = Measurement.read(file);
         ResultTable.format(measurements).forEach(spec.commandLine().getOut()::println);
+        boolean queues = ResultTable.areQueues(measurements);
+        Set<String> missing = new LinkedHashSet<>();
         for (Path page : pages) {
-            Files.writeString(page, Pages.update(Files.readString(page), measurements));
+            String updated = Pages.update(Files.readString(page), measurements);
+            Files.writeString(page, updated);
+            missing.addAll(Pages.unmeasured(updated, queues));
+        }
+        if (!missing.isEmpty()) {
+            throw new IOException("the results lack " + missing + "; run: bench.sh "
+                    + (queues ? "queues" : "table " + String.join(" ", missing)));
         }
         if (plots != null) {
             Files.createDirectories(plots);

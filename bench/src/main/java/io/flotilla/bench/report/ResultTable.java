@@ -2,19 +2,17 @@ package io.flotilla.bench.report;
 
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.workload.Series;
-import java.math.BigDecimal;
-import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Formats measurements as a Markdown table: medians, ranges, and Flotilla's medians divided by its peers'. */
 final class ResultTable {
-    private static final MathContext DIGITS = new MathContext(3);
     private static final String RABBITMQ = "rabbitmq";
     private static final String NOT_MEASURED = "–";
 
@@ -62,11 +60,13 @@ final class ResultTable {
         if (measured.has("txns")) {
             labels.put("txn_p99_ms", "p99, ms");
             labels.put("broker_cpu_ms_per_txn", "CPU ms/txn");
+        } else if (measured.has("broker_cpu_us_per_record")) {
+            labels.put("broker_cpu_us_per_record", "CPU µs/record");
+            labels.put("disk_bytes_per_record", "Disk bytes/record");
         } else if (!measured.overridesScale() && (!measured.isLatency() || measured.has("e2e_p50_ms"))) {
             labels.put("broker_cpu_s_per_gb", "CPU s/GB");
-            labels.put("wire_bytes_per_byte", "Wire bytes");
+            labels.put("machine_cpu_s_per_gb", "Machine CPU s/GB");
         }
-        labels.put("broker_cpu_us_per_record", "CPU µs/record");
         labels.keySet().removeIf(metric -> !measured.has(metric));
         return labels;
     }
@@ -86,16 +86,32 @@ final class ResultTable {
             return cell;
         }
         return cell
-                + Stream.of(Variant.KAFKA.toString(), RABBITMQ)
-                        .map(peer -> median / Series.median(measured.values(peer, metric)))
-                        .filter(Double::isFinite)
-                        .map(ratio -> String.format(Locale.ROOT, " **%.2f×**", ratio))
+                + Stream.of(Variant.KAFKA.toString(), Variant.NOOP.toString(), RABBITMQ)
+                        .filter(peer -> Double.isFinite(measured.ratio(variant, peer, metric)))
+                        .map(peer -> " " + ratio(measured, variant, peer, metric, "tie"))
                         .collect(Collectors.joining(","));
+    }
+
+    /** The ratio of the medians: bold, unless the ranges overlap. */
+    static String ratio(Measurement measured, String variant, String peer, String metric, String tie) {
+        double ratio = measured.ratio(variant, peer, metric);
+        if (!Double.isFinite(ratio)) {
+            return NOT_MEASURED;
+        }
+        String text = String.format(Locale.ROOT, "%.2f×", ratio);
+        return measured.ties(variant, peer, metric) ? text + " " + tie : "**" + text + "**";
+    }
+
+    /** The metric of the nodes' CPU cost that the table shows for this workload, if any. */
+    static Optional<String> cpuMetric(Measurement measured) {
+        return labelsByMetric(measured).keySet().stream()
+                .filter(metric -> metric.startsWith("broker_cpu_"))
+                .findFirst();
     }
 
     static String round(double value) {
         return Double.isNaN(value)
                 ? NOT_MEASURED
-                : BigDecimal.valueOf(value).round(DIGITS).stripTrailingZeros().toPlainString();
+                : Measurement.rounded(value).stripTrailingZeros().toPlainString();
     }
 }

@@ -47,9 +47,12 @@ final class Results {
         return result;
     }
 
-    /** Adds the Java version, the core count and the load average. */
+    /** Adds the origin, the Java version, the core count and the load average. */
     static String toJson(Map<String, Object> result) throws IOException {
         Map<String, Object> line = new TreeMap<>(result);
+        Origin origin = Origin.current();
+        line.put("commit", origin.commit());
+        line.put("host", origin.host());
         line.put("java", Runtime.version().toString());
         line.put("cores", Runtime.getRuntime().availableProcessors());
         line.put("load", ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());

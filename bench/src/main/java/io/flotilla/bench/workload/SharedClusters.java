@@ -1,52 +1,59 @@
 package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.cluster.CompilerThreads;
 import io.flotilla.bench.cluster.Security;
 import io.flotilla.bench.cluster.Variant;
-import io.flotilla.bench.load.LoadClients;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
- * A running cluster of each system. Only one is under load at a time. The idle one is not suspended, because SIGSTOP
- * would expire its broker sessions. Used by one thread.
+ * A cluster of each system, started on first use. Only one is under load at a time. The idle one is not suspended,
+ * because SIGSTOP would expire its broker sessions. Used by one thread.
  */
 final class SharedClusters implements AutoCloseable {
     private final Clock clock = new SystemClock();
-    private final Cluster flotilla;
-    private final Cluster kafka;
-    private final Path work;
+    private final Map<String, Cluster> byServer = new LinkedHashMap<>();
+    private final ClusterOptions clusterOptions;
+    private final int nodes;
+    private final Optional<Security> security;
     /** The topics that are kept between rounds, by workload and variant. */
     private final Map<List<Object>, Topic> kept = new HashMap<>();
 
     private int topicCount;
 
-    private record Topic(String name, long lastUsedNanos) {}
+    private record Topic(Variant variant, String name, long lastUsedNanos) {}
 
-    SharedClusters(ClusterOptions clusterOptions, int nodes, Optional<Security> security) throws IOException {
-        work = clusterOptions.work();
-        flotilla = clusterOptions.cluster(Variant.REPLICATED, nodes, security);
-        kafka = clusterOptions.cluster(Variant.KAFKA, nodes, security);
+    SharedClusters(ClusterOptions clusterOptions, int nodes, Optional<Security> security) {
+        this.clusterOptions = clusterOptions;
+        this.nodes = nodes;
+        this.security = security;
     }
 
-    void start() throws IOException {
-        for (Cluster cluster : List.of(flotilla, kafka)) {
+    private Cluster running(Variant variant) throws IOException {
+        Cluster cluster = byServer.get(variant.server());
+        if (cluster == null) {
+            cluster = clusterOptions.cluster(variant, nodes, security);
+            byServer.put(variant.server(), cluster);
             cluster.start();
             cluster.reuseDrivers();
         }
+        return cluster;
     }
 
     /** Runs a workload once. If {@code measured}, first waits for the topic's idle time and for idle clusters. */
     Workload.Figure run(SharedWorkload workload, Variant variant, LoadOptions options, boolean measured)
             throws IOException {
-        Cluster cluster = variant.system() == LoadClients.KAFKA ? kafka : flotilla;
+        Cluster cluster = running(variant);
+        if (measured && workload instanceof Sustained) {
+            deleteKeptTopics();
+        }
         cluster.useSyncedTopics(variant == Variant.SYNCED);
         Topic existing = kept.get(List.of(workload, variant));
         String topic = existing == null ? Topics.NAME + ++topicCount : existing.name();
@@ -54,33 +61,60 @@ final class SharedClusters implements AutoCloseable {
         if (existing == null) {
             workload.prepare(cluster, round);
         }
+        CompilerThreads.prioritize(!measured);
         if (measured) {
             long idleNanos = existing == null ? 0 : clock.nanos() - existing.lastUsedNanos();
             Cluster.pause(workload.idleBeforeRun().minusNanos(idleNanos));
             Round.settle(
-                    work,
-                    Stream.concat(flotilla.pids().stream(), kafka.pids().stream())
+                    clusterOptions.work(),
+                    byServer.values().stream()
+                            .filter(Cluster::isRunning)
+                            .flatMap(each -> each.pids().stream())
                             .toList());
         }
-        Workload.Figure figure = workload.run(cluster, round);
+        Workload.Figure figure = measured ? workload.run(cluster, round) : workload.warmUp(cluster, round);
         if (workload.readsOnly()) {
-            kept.put(List.of(workload, variant), new Topic(topic, clock.nanos()));
-        } else {
+            kept.put(List.of(workload, variant), new Topic(variant, topic, clock.nanos()));
+        } else if (variant != Variant.NOOP) {
             cluster.deleteTopic(topic);
         }
         return figure;
     }
 
+    private void deleteKeptTopics() throws IOException {
+        for (Topic topic : List.copyOf(kept.values())) {
+            kept.values().remove(topic);
+            running(topic.variant()).deleteTopic(topic.name());
+        }
+    }
+
+    /** Kills the variant's cluster, and deletes its data and logs. The next run starts a new one. */
+    void discard(Variant variant) throws IOException {
+        kept.values().removeIf(topic -> topic.variant().server().equals(variant.server()));
+        Cluster cluster = byServer.remove(variant.server());
+        if (cluster != null) {
+            cluster.measured();
+            cluster.close();
+        }
+    }
+
     /** Lets {@link #close} delete the data and logs. */
     void measured() {
-        flotilla.measured();
-        kafka.measured();
+        byServer.values().forEach(Cluster::measured);
     }
 
     @Override
     public void close() throws IOException {
-        try (kafka) {
-            flotilla.close();
+        IOException failure = null;
+        for (Cluster cluster : byServer.values()) {
+            try {
+                cluster.close();
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        if (failure != null) {
+            throw failure;
         }
     }
 }

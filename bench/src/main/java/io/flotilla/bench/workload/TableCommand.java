@@ -6,13 +6,11 @@ import io.flotilla.bench.cluster.Variant;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -39,6 +37,10 @@ public final class TableCommand implements Callable<Integer> {
     /** A search depth that finds SYSTEM/NODE/server.log, but no log segment. */
     private static final int LOG_DEPTH = 3;
 
+    /** The share of a warm-up pass below which the JIT compilers of the nodes, or the client, count as idle. */
+    private static final double COMPILER_IDLE_SHARE = 0.2;
+
+    private final List<String> failed = new ArrayList<>();
     private final Clock clock = new SystemClock();
     private final long startNanos = clock.nanos();
 
@@ -48,11 +50,16 @@ public final class TableCommand implements Callable<Integer> {
     @Option(names = "--rounds", description = "measured rounds of each variant (default 3)")
     private int rounds = 3;
 
-    @Option(names = "--warm-up", description = "seconds per row and system, doubled on three nodes (default 12)")
+    @Option(
+            names = "--warm-up",
+            description = "seconds per row and system, up to half more while compiling (default 12)")
     private int warmUp = 12;
 
-    @Option(names = "--duration", description = "seconds per round (default 4)")
-    private int duration = 4;
+    @Option(names = "--duration", description = "seconds per round (default 3)")
+    private int duration = 3;
+
+    @Option(names = "--flotilla-only", description = "run only each row's first variant, to compare two builds")
+    private boolean flotillaOnly;
 
     @Option(names = "--output", paramLabel = "FILE", required = true, description = "results file to update")
     private Path output = Path.of("");
@@ -66,37 +73,30 @@ public final class TableCommand implements Callable<Integer> {
     @Spec
     private CommandSpec spec = CommandSpec.create();
 
-    /** Runs one round of one variant. */
-    @FunctionalInterface
-    private interface Runner {
-        Workload.Figure run(TableRow row, Variant variant) throws IOException;
-    }
-
     @Override
     public Integer call() throws IOException {
         LoadOptions.requireRange(spec.commandLine(), "--rounds", rounds, 1, 1_000);
         LoadOptions.requireRange(spec.commandLine(), "--warm-up", warmUp, 0, 3_600);
         LoadOptions.requireRange(spec.commandLine(), "--duration", duration, 1, 3_600);
         Collection<List<TableRow>> groups = groups();
+        for (TableRow row : groups.stream().flatMap(List::stream).toList()) {
+            row.workload().requireDisk(clusterOptions.work());
+        }
         TableFile file = new TableFile(output);
-        int status = 0;
         for (List<TableRow> rows : groups) {
-            try {
-                if (rows.get(0).workload() instanceof SharedWorkload) {
-                    measureOnSharedClusters(rows, file);
-                } else {
-                    alternate(rows, file, this::runOnFreshCluster);
-                }
-            } catch (IOException | UncheckedIOException | IllegalStateException e) {
-                String failed = rows.stream().map(TableRow::name).collect(Collectors.joining(" "));
-                spec.commandLine()
-                        .getErr()
-                        .println("bench table: " + e + "\nThe logs are kept in " + keepLogs(rows.get(0))
-                                + "\nMeasure these rows again: " + failed);
-                status = 1;
+            TableRow first = rows.get(0);
+            Optional<Security> security =
+                    first.secure() ? Optional.of(new Security(certificateScript, 0)) : Optional.empty();
+            try (SharedClusters clusters =
+                    new SharedClusters(clusterOptions, first.workload().nodes(), security)) {
+                new TableSchedule(rows, new ClusterRunner(clusters), file).run(rounds);
+                clusters.measured();
             }
         }
-        return status;
+        if (!failed.isEmpty()) {
+            spec.commandLine().getErr().println("Measure these rows again: " + String.join(" ", failed));
+        }
+        return failed.isEmpty() ? 0 : 1;
     }
 
     /** Copies a failed cluster's server logs elsewhere, because the next cluster reuses its directories. */
@@ -115,48 +115,66 @@ public final class TableCommand implements Callable<Integer> {
     }
 
     private Collection<List<TableRow>> groups() {
-        List<String> known = TableRow.ALL.stream().map(TableRow::name).toList();
+        List<TableRow> rows =
+                Stream.concat(TableRow.ALL.stream(), TableRow.OPTIONAL.stream()).toList();
+        List<String> known = rows.stream().map(TableRow::name).toList();
         for (String name : names) {
             if (!known.contains(name)) {
                 throw new ParameterException(
                         spec.commandLine(), "unknown row '" + name + "'; expected one of " + known);
             }
         }
-        return TableRow.ALL.stream()
-                .filter(row -> names.isEmpty() || names.contains(row.name()))
+        return rows.stream()
+                .filter(row -> names.isEmpty() ? TableRow.ALL.contains(row) : names.contains(row.name()))
+                .map(row -> flotillaOnly ? row.firstVariantOnly() : row)
                 .collect(Collectors.groupingBy(TableRow::clusterKey, LinkedHashMap::new, Collectors.toList()))
                 .values();
     }
 
-    private void measureOnSharedClusters(List<TableRow> rows, TableFile file) throws IOException {
-        TableRow first = rows.get(0);
-        Optional<Security> security =
-                first.secure() ? Optional.of(new Security(certificateScript, 0)) : Optional.empty();
-        try (SharedClusters clusters =
-                new SharedClusters(clusterOptions, first.workload().nodes(), security)) {
-            clusters.start();
-            if (warmUp > 0) {
-                for (TableRow row : rows) {
-                    warmUp(clusters, row);
-                }
-            }
-            // The first second of a round opens connections and fills buffers.
-            LoadOptions options = LoadOptions.of(1, duration, 1);
-            alternate(
-                    rows,
-                    file,
-                    (row, variant) -> clusters.run((SharedWorkload) row.workload(), variant, options, true));
-            clusters.measured();
-        }
-    }
+    private final class ClusterRunner implements TableSchedule.Runner {
+        private final SharedClusters clusters;
 
-    /** Both systems get the same warm-up time; Flotilla's is split between its variants. */
-    private void warmUp(SharedClusters clusters, TableRow row) throws IOException {
-        int seconds = row.workload().nodes() == 1 ? warmUp : 2 * warmUp;
-        for (Variant variant : row.variants()) {
-            int sharing = variant == Variant.KAFKA ? 1 : row.variants().size() - 1;
-            LoadOptions options = LoadOptions.of(0, Math.max(1, seconds / sharing), WARM_UP_RATE_FACTOR);
-            print("warm-up", row, variant, clusters.run((SharedWorkload) row.workload(), variant, options, false));
+        ClusterRunner(SharedClusters clusters) {
+            this.clusters = clusters;
+        }
+
+        /** A pass takes half of --warm-up per system, split between its variants. */
+        @Override
+        public boolean warmUp(TableRow row, Variant variant) throws IOException {
+            if (warmUp == 0 || !(row.workload() instanceof SharedWorkload workload)) {
+                return true;
+            }
+            int seconds =
+                    Math.max(1, warmUp / 2 / row.variantsOn(variant.server()).size());
+            Workload.Figure figure =
+                    clusters.run(workload, variant, LoadOptions.of(0, seconds, WARM_UP_RATE_FACTOR), false);
+            print("warm-up", row, variant, figure);
+            return Stream.of("broker_compiler_s", "client_compiler_s")
+                    .allMatch(metric -> figure.metrics().getOrDefault(metric, 0.0) < COMPILER_IDLE_SHARE * seconds);
+        }
+
+        @Override
+        public String measure(TableRow row, Variant variant, int round) throws IOException {
+            // The first second of a round opens connections and fills buffers.
+            Workload.Figure figure = row.workload() instanceof SharedWorkload workload
+                    ? clusters.run(workload, variant, LoadOptions.of(1, duration, 1), true)
+                    : runOnFreshCluster(row, variant);
+            print("round " + round, row, variant, figure);
+            List<String> options = new ArrayList<>(List.of("--warm-up=" + warmUp, "--duration=" + duration));
+            clusterOptions.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
+            return Results.toJson(
+                    Results.round(row.name(), row.workload().unit(), variant.toString(), round, figure, options));
+        }
+
+        @Override
+        public void onFailure(TableRow row, Variant variant, Exception cause) throws IOException {
+            failed.add(row.name());
+            spec.commandLine()
+                    .getErr()
+                    .printf(
+                            "bench table: %s failed on %s: %s%nThe logs are kept in %s%n",
+                            row.name(), variant, cause, keepLogs(row));
+            clusters.discard(variant);
         }
     }
 
@@ -167,24 +185,6 @@ public final class TableCommand implements Callable<Integer> {
                     row.workload().measure(cluster, new Round(row.name(), Topics.NAME, new LoadOptions()));
             cluster.measured();
             return figure;
-        }
-    }
-
-    private void alternate(List<TableRow> rows, TableFile file, Runner runner) throws IOException {
-        List<String> options = new ArrayList<>(List.of("--warm-up=" + warmUp, "--duration=" + duration));
-        clusterOptions.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
-        for (int round = 1; round <= rounds; round++) {
-            for (TableRow row : rows) {
-                List<Variant> order = new ArrayList<>(row.variants());
-                Collections.rotate(order, 1 - round);
-                for (Variant variant : order) {
-                    Workload.Figure figure = runner.run(row, variant);
-                    print("round " + round, row, variant, figure);
-                    Map<String, Object> result = Results.round(row.workload(), variant, round, figure, options);
-                    result.put("workload", row.name());
-                    file.add(row.name(), Results.toJson(result));
-                }
-            }
         }
     }
 
@@ -201,7 +201,7 @@ public final class TableCommand implements Callable<Integer> {
                 figure.value(),
                 row.workload().unit());
         Map<String, Double> metrics = new LinkedHashMap<>(figure.metrics());
-        metrics.keySet().removeIf(name -> !name.startsWith("broker_") && !name.equals(Round.WIRE_BYTES));
+        metrics.keySet().removeIf(name -> !name.matches("(broker|machine|disk)_.*") && !name.equals(Round.WIRE_BYTES));
         spec.commandLine().getOut().println(line + " " + Results.format(metrics));
     }
 }

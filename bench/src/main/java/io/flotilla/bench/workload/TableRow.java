@@ -1,6 +1,8 @@
 package io.flotilla.bench.workload;
 
+import static io.flotilla.bench.cluster.Variant.DEFAULTS;
 import static io.flotilla.bench.cluster.Variant.KAFKA;
+import static io.flotilla.bench.cluster.Variant.NOOP;
 import static io.flotilla.bench.cluster.Variant.REPLICATED;
 import static io.flotilla.bench.cluster.Variant.SYNCED;
 
@@ -11,31 +13,46 @@ import java.util.List;
 record TableRow(String name, Workload workload, boolean secure, List<Variant> variants) {
     private static final List<Variant> BOTH = List.of(SYNCED, REPLICATED, KAFKA);
     private static final List<Variant> NO_FSYNC = List.of(REPLICATED, KAFKA);
-    private static final List<Variant> DEFAULTS = List.of(SYNCED, KAFKA);
 
     /** Produce rows come first, because their warm-ups would evict the consume rows' topics from the page cache. */
     static final List<TableRow> ALL = List.of(
+            plain("sustained-1k", DEFAULTS),
+            plain("sustained-rf3-1k", DEFAULTS),
+            plain("stub-publish", DEFAULTS),
+            plain("stub-publish-single", List.of(SYNCED, KAFKA, NOOP)),
+            plain("stub-publish-stream", DEFAULTS),
+            plain("kafka-topic-zstd", DEFAULTS),
+            plain("stub-read", DEFAULTS),
+            plain("kafka-read-published", DEFAULTS),
+            plain("kafka-read-compacted", DEFAULTS),
+            plain("kafka-read-backlog", DEFAULTS),
+            plain("kafka-consume-1k-old", DEFAULTS),
+            plain("stub-publish-rf3", DEFAULTS),
+            plain("kafka-produce-rf3-json", DEFAULTS),
+            plain("ack-rf3", DEFAULTS),
+            plain("stub-read-rf3", DEFAULTS),
+            plain("leader-kill", DEFAULTS));
+
+    /** Rows that run only when they are named. */
+    static final List<TableRow> OPTIONAL = List.of(
             plain("produce-1k", BOTH),
+            plain("stub-topic-zstd", DEFAULTS),
+            plain("consume-1k", NO_FSYNC),
+            plain("kafka-consume-1k", NO_FSYNC),
+            plain("consume-1k-old", NO_FSYNC),
+            plain("produce-rf3-1k", BOTH),
+            plain("ack-rf3-300p", BOTH),
+            plain("txn-rf3", DEFAULTS),
+            plain("kafka-txn-rf3-8x", DEFAULTS),
             plain("produce-300p", BOTH),
             plain("kafka-produce-json", BOTH),
             plain("kafka-tail-json", BOTH),
-            plain("consume-1k", NO_FSYNC),
-            plain("kafka-consume-1k", NO_FSYNC),
             plain("kafka-consume-json", NO_FSYNC),
-            plain("consume-1k-old", NO_FSYNC),
-            plain("kafka-consume-1k-old", NO_FSYNC),
-            plain("produce-rf3-1k", BOTH),
-            plain("kafka-produce-rf3-json", BOTH),
-            plain("ack-rf3", BOTH),
-            plain("ack-rf3-300p", BOTH),
-            plain("txn-rf3", DEFAULTS),
             plain("txn-rf3-8x", DEFAULTS),
             plain("kafka-txn-rf3", DEFAULTS),
-            plain("kafka-txn-rf3-8x", DEFAULTS),
+            plain("restart-1k-crash", DEFAULTS),
             tls("produce-1k"),
-            tls("consume-1k"),
-            plain("leader-kill", DEFAULTS),
-            plain("restart-1k-crash", DEFAULTS));
+            tls("consume-1k"));
 
     private static TableRow plain(String workload, List<Variant> variants) {
         return new TableRow(workload, Workloads.named(workload).get(0), false, variants);
@@ -45,7 +62,17 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
         return new TableRow(workload + "-tls", Workloads.named(workload).get(0), true, NO_FSYNC);
     }
 
-    /** Rows with equal keys run on the same two clusters. */
+    TableRow firstVariantOnly() {
+        return new TableRow(name, workload, secure, variants.subList(0, 1));
+    }
+
+    List<Variant> variantsOn(String server) {
+        return variants.stream()
+                .filter(variant -> variant.server().equals(server))
+                .toList();
+    }
+
+    /** Rows with equal keys run on the same clusters. */
     Object clusterKey() {
         return workload instanceof SharedWorkload ? List.of(workload.nodes(), secure) : name;
     }

@@ -10,7 +10,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 class ReportTest {
     @TempDir
@@ -20,7 +22,7 @@ class ReportTest {
     void tableShowsTheMedianTheRangeAndTheRatioToKafka() throws IOException {
         var measured = read(
                 produce("synced", 150, "--warm-up=30"),
-                produce("kafka", 100, "--warm-up=30"),
+                produce("kafka", 75, "--warm-up=30"),
                 produce("synced", 90.04, "--warm-up=30"),
                 produce("synced", 1234, "--warm-up=30"));
 
@@ -28,8 +30,83 @@ class ReportTest {
                 .containsExactly(
                         "| Workload | Metric | `synced` | `kafka` |",
                         "|---|---|---|---|",
-                        "| `produce-300p` | MB/s | 150 (90–1230) **1.50×** | 100 (100–100) |",
-                        "|  | CPU s/GB | 2 (2–2) **1.00×** | 2 (2–2) |");
+                        "| `produce-300p` | MB/s | 150 (90–1230) **2.00×** | 75 (75–75) |",
+                        "|  | CPU s/GB | 2 (2–2) 1.00× tie | 2 (2–2) |");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "101, 300, **2.11×**, win, 领先",
+        "100.2, 300, 2.11× tie, tie, 持平",
+        "10, 300, 1.63× tie, tie, 持平",
+        "10, 90, 0.53× tie, tie, 持平",
+        "10, 89, **0.52×**, loss, 落后"
+    })
+    void overlappingRangesAreATie(double low, double high, String cell, String english, String chinese)
+            throws IOException {
+        var results = read(
+                produce("synced", low, ""),
+                produce("synced", high, ""),
+                produce("kafka", 90, ""),
+                produce("kafka", 100, ""));
+        String row = "| %s | | | | <!-- produce-300p value --> |";
+
+        assertThat(ResultTable.format(results).get(2)).endsWith(") " + cell + " | 95 (90–100) |");
+        assertThat(Pages.update(row.formatted("Write"), results)).contains("| 95 | " + english + " | 1.00× tie <!--");
+        assertThat(Pages.update(row.formatted("写入"), results)).contains("| 95 | " + chinese + " | 1.00× 持平 <!--");
+    }
+
+    @Test
+    void aHigherCostIsALossAndAMissingRowKeepsNoEarlierFigure() throws IOException {
+        String line =
+                "{'workload':'stub-read','variant':'%s','unit':'records/s','value':%d,'broker_cpu_us_per_record':%<d}"
+                        .replace('\'', '"');
+        var results = read(line.formatted("synced", 4), line.formatted("kafka", 2), line.formatted("noop", 8));
+        String page = """
+                | A | | | | <!-- stub-read broker_cpu_us_per_record --> |
+                | B | | | | <!-- stub-read value noop --> |
+                | C | 7 | 1 | win | – <!-- ack-rf3 value --> |
+                | D | 7 | 1 | win | – <!-- queue-rf3 value --> |
+                """;
+
+        assertThat(Pages.update(page, results))
+                .contains(
+                        "| A | 4 | 2 | loss | **2.00×**",
+                        "| B | 4 | 8 | loss | **0.50×**",
+                        "| C | – | – | not measured",
+                        "| D | 7 | 1 | win");
+        assertThat(ResultTable.format(results))
+                .endsWith("|  | CPU µs/record | 4 (4–4) **2.00×**, **0.50×** | 2 (2–2) | 8 (8–8) |");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"b, x", "a, y", "'', ''"})
+    void resultsOfSeveralCommitsOrHostsAreRejected(String commit, String host) throws IOException {
+        String line = "{'workload':'ack-rf3','value':1,'commit':'%s','host':'%s'}".replace('\'', '"');
+        String first = line.formatted("a", "x");
+
+        assertThat(read(first, first)).hasSize(1);
+        assertThatThrownBy(() -> read(first, line.formatted(commit, host)))
+                .hasMessageContainingAll("line 2", "commit a on host x", "one file per commit and host");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"README.md", "README.zh-CN.md"})
+    void readmeShowsTheCheckedInQueueResults(String name) throws IOException {
+        String page = Files.readString(Path.of("..", name));
+
+        assertThat(page)
+                .contains("<!-- queue-rf3 value -->")
+                .isEqualTo(Pages.update(page, Measurement.read(Path.of("../docs/benchmarks/queues.jsonl"))));
+    }
+
+    @Test
+    void aMissingHeadlineFailsTheReportAndNamesItsCommand() throws IOException {
+        Path results = Files.writeString(directory.resolve("results.jsonl"), produce("synced", 1, ""));
+        Path page = Files.writeString(directory.resolve("page.md"), "| A | | | | <!-- produce-300p value --> |");
+        ReportCommand report = CommandLine.populateCommand(new ReportCommand(), results.toString(), "--update=" + page);
+
+        assertThatThrownBy(report::call).hasMessageContaining("bench.sh table produce-300p");
     }
 
     @Test
@@ -49,7 +126,7 @@ class ReportTest {
     void updateRewritesTheTableAndTheMarkedMediansOnly() throws IOException {
         var results = read(produce("synced", 150, "--duration=4"), produce("kafka", 100, "--duration=4"));
         String page = """
-                | Produce | Own | 1 | 2 | 3 <!-- produce-300p value --> |
+                | Produce | Own | 1 | 2 | 3 | 4 <!-- produce-300p value --> |
                 | Other | Own | 1 | 2 | 3 |
 
                 | Workload | Metric |
@@ -61,12 +138,12 @@ class ReportTest {
                 """;
 
         assertThat(Pages.update(page, results))
-                .startsWith(
-                        "| Produce | Own | 150 | – | 100 <!-- produce-300p value --> |\n| Other | Own | 1 | 2 | 3 |")
+                .startsWith("| Produce | Own | 150 | 100 | win | 1.00× tie <!-- produce-300p value --> |\n"
+                        + "| Other | Own | 1 | 2 | 3 |")
                 .contains("| `produce-300p` | MB/s | 150 (150–150) **1.50×** |", "`--rounds=1 --duration=4`")
                 .doesNotContain("stale", "long ago")
                 .endsWith("The end.\n");
-        assertThatThrownBy(() -> Pages.update(page, List.of())).hasMessageContaining("bench.sh table produce-300p");
+        assertThatThrownBy(() -> Pages.update(page, List.of())).hasMessageContaining("no results; run: bench.sh table");
     }
 
     @ParameterizedTest
@@ -75,7 +152,9 @@ class ReportTest {
         String page = Files.readString(Path.of("..", name));
         var results = Measurement.read(Path.of("../docs/benchmarks/results.jsonl"));
 
-        assertThat(page).containsPattern("(?m)<!-- produce-1k value -->|^Measured with ");
+        assertThat(page)
+                .containsPattern("(?m)<!-- sustained-1k value -->|^Measured with ")
+                .doesNotContain("not measured", "尚未测量");
         assertThat(page)
                 .as("run: scripts/bench.sh report docs/benchmarks/results.jsonl --update " + name)
                 .isEqualTo(Pages.update(page, results));
