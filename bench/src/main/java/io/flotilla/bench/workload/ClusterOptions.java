@@ -44,6 +44,8 @@ final class ClusterOptions {
     @Option(names = "--work", required = true, hidden = true)
     private Path work = Path.of("");
 
+    private boolean c2NeedsCores;
+
     List<String> jvmOptions() {
         return jvmOptions;
     }
@@ -51,6 +53,14 @@ final class ClusterOptions {
     /** Sets the heap of later JVMs, unless --jvm-option does. */
     void useHeap(int mib) {
         jvmOptions.addAll(0, List.of("-Xms" + mib + "m", "-Xmx" + mib + "m"));
+    }
+
+    /**
+     * Disables C2 for later clusters whose nodes have fewer than two cores each, as start-cluster.sh does. Their
+     * compilers would take half of the CPU for minutes. --jvm-option takes precedence.
+     */
+    void disableC2WhenShortOfCores() {
+        c2NeedsCores = true;
     }
 
     Path work() {
@@ -64,7 +74,11 @@ final class ClusterOptions {
 
     Cluster cluster(Variant variant, int size, Optional<Security> security) throws IOException {
         LoadClients system = variant.system();
-        Home home = home();
+        List<String> options = new ArrayList<>(jvmOptions);
+        if (c2NeedsCores && size > 1 && Runtime.getRuntime().availableProcessors() < 2 * size) {
+            options.add(0, "-XX:TieredStopAtLevel=1");
+        }
+        Home home = new Home(flotillaLib, benchLib, kafka, work, options);
         if (variant == Variant.NOOP) {
             Ports ports = new Ports(basePort + PORTS_APART / 2);
             return new Cluster(new NoopNodes(home, ports), home, ports, 1, Optional.empty());

@@ -82,6 +82,7 @@ public final class TableCommand implements Callable<Integer> {
         for (TableRow row : groups.stream().flatMap(List::stream).toList()) {
             row.workload().requireDisk(clusterOptions.work());
         }
+        clusterOptions.disableC2WhenShortOfCores();
         TableFile file = new TableFile(output);
         for (List<TableRow> rows : groups) {
             TableRow first = rows.get(0);

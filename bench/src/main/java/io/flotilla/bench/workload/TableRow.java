@@ -18,6 +18,7 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
     static final List<TableRow> ALL = List.of(
             plain("sustained-1k", DEFAULTS),
             plain("sustained-rf3-1k", DEFAULTS),
+            plain("produce-300p", DEFAULTS),
             plain("stub-publish", DEFAULTS),
             plain("stub-publish-single", List.of(SYNCED, KAFKA, NOOP)),
             plain("stub-publish-stream", DEFAULTS),
@@ -44,7 +45,6 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
             plain("ack-rf3-300p", BOTH),
             plain("txn-rf3", DEFAULTS),
             plain("kafka-txn-rf3-8x", DEFAULTS),
-            plain("produce-300p", BOTH),
             plain("kafka-produce-json", BOTH),
             plain("kafka-tail-json", BOTH),
             plain("kafka-consume-json", NO_FSYNC),
