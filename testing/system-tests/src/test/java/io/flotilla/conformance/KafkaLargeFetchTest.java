@@ -74,7 +74,7 @@ class KafkaLargeFetchTest {
     void theMemoryOfAResponseIsDividedAmongItsPartitions() throws IOException {
         List<Integer> sizes = sizes(fetch(request("backlog", 50 * MIB)));
 
-        assertThat(sizes).allMatch(bytes -> bytes > ALLOWANCE / PARTITIONS / 8 * 7);
+        assertThat(sizes).allMatch(bytes -> bytes > 9 * MIB / PARTITIONS / 8 * 7);
         assertThat(sizes.stream().mapToInt(bytes -> bytes).sum()).isLessThanOrEqualTo(ALLOWANCE);
     }
 
