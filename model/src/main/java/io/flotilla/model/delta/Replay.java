@@ -17,44 +17,40 @@ import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 
 /** Applies records to images. */
 public final class Replay {
     private Replay() {}
 
     /**
-     * Applies the records in order, leaving the revision unchanged. Consecutive records of one topic update the image's
-     * maps only once.
+     * Applies the records in order, leaving the revision unchanged. Consecutive partitions of one topic update the
+     * image's maps only once.
      *
      * @throws IllegalArgumentException if a record refers to an unknown topic
      */
     public static MetadataImage all(MetadataImage image, List<MetadataRecord> records) {
         MetadataImage current = image;
-        TopicImage topic = null;
-        for (MetadataRecord record : records) {
-            Optional<TopicId> of = topicChangedBy(record);
-            if (topic != null && !of.equals(Optional.of(topic.id()))) {
-                current = with(current, topic);
-                topic = null;
-            }
-            if (of.isEmpty()) {
-                current = one(current, record);
+        int next = 0;
+        while (next < records.size()) {
+            if (records.get(next) instanceof PartitionSet first) {
+                Map<Integer, PartitionState> partitions = new LinkedHashMap<>();
+                while (next < records.size()
+                        && records.get(next) instanceof PartitionSet set
+                        && set.topic().equals(first.topic())) {
+                    partitions.put(set.partition(), set.state());
+                    next++;
+                }
+                current = withPartitions(current, first.topic(), partitions);
             } else {
-                topic = changed(topic == null ? topic(current, of.get()) : topic, record);
+                current = one(current, records.get(next++));
             }
         }
-        return topic == null ? current : with(current, topic);
-    }
-
-    /** The existing topic that a record modifies; empty for other records. */
-    private static Optional<TopicId> topicChangedBy(MetadataRecord record) {
-        if (record instanceof PartitionSet set) {
-            return Optional.of(set.topic());
-        }
-        return record instanceof TopicConfigSet set ? Optional.of(set.topic()) : Optional.empty();
+        return current;
     }
 
     /**
@@ -63,9 +59,11 @@ public final class Replay {
      * @throws IllegalArgumentException if the record refers to an unknown topic
      */
     public static MetadataImage one(MetadataImage image, MetadataRecord record) {
-        Optional<TopicId> topic = topicChangedBy(record);
-        if (topic.isPresent()) {
-            return with(image, changed(topic(image, topic.get()), record));
+        if (record instanceof PartitionSet set) {
+            return withPartitions(image, set.topic(), Map.of(set.partition(), set.state()));
+        } else if (record instanceof TopicConfigSet set) {
+            return image.withTopics(
+                    image.topics().with(topic(image, set.topic()).withConfig(set.key(), set.value())));
         } else if (record instanceof BrokerSet set) {
             return image.withBrokers(image.brokers().with(set.broker()));
         } else if (record instanceof BrokerRemoved removed) {
@@ -102,16 +100,8 @@ public final class Replay {
                 .orElseThrow(() -> new IllegalArgumentException("there is no topic with id " + id));
     }
 
-    private static TopicImage changed(TopicImage topic, MetadataRecord record) {
-        if (record instanceof PartitionSet set) {
-            return topic.withPartition(set.partition(), set.state());
-        } else if (record instanceof TopicConfigSet set) {
-            return topic.withConfig(set.key(), set.value());
-        }
-        throw new IllegalArgumentException(record + " is not an update of an existing topic");
-    }
-
-    private static MetadataImage with(MetadataImage image, TopicImage topic) {
-        return image.withTopics(image.topics().with(topic));
+    private static MetadataImage withPartitions(
+            MetadataImage image, TopicId id, Map<Integer, PartitionState> byNumber) {
+        return image.withTopics(image.topics().withPartitions(topic(image, id), byNumber));
     }
 }

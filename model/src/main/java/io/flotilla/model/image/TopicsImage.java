@@ -2,6 +2,9 @@ package io.flotilla.model.image;
 
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
@@ -16,8 +19,10 @@ public record TopicsImage(
         PMap<String, TopicImage> byName,
         PMap<TopicId, TopicImage> byId,
         PMap<String, String> defaults,
-        int partitionCount) {
-    public static final TopicsImage EMPTY = new TopicsImage(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), 0);
+        int partitionCount,
+        BrokerLoads loads) {
+    public static final TopicsImage EMPTY =
+            new TopicsImage(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), 0, BrokerLoads.EMPTY);
 
     public Optional<TopicImage> named(String name) {
         return Optional.ofNullable(byName.get(name));
@@ -36,14 +41,33 @@ public record TopicsImage(
     }
 
     /** Adds a topic, or replaces the one with its id. */
+    @SuppressWarnings("ReferenceEquality") // a config change shares the partitions, which then need no recount
     public TopicsImage with(TopicImage topic) {
+        TopicImage old = byId.get(topic.id());
+        List<PartitionState> replaced = old == null ? List.of() : old.partitions();
+        return with(topic, replaced == topic.partitions() ? loads : loads.replace(replaced, topic.partitions()));
+    }
+
+    /** Replaces or appends partitions of one of these topics, in the map's order. The others cost nothing. */
+    public TopicsImage withPartitions(TopicImage topic, Map<Integer, PartitionState> byNumber) {
+        List<PartitionState> replaced = new ArrayList<>();
+        TopicImage next = topic;
+        for (Map.Entry<Integer, PartitionState> partition : byNumber.entrySet()) {
+            topic.partition(partition.getKey()).ifPresent(replaced::add);
+            next = next.withPartition(partition.getKey(), partition.getValue());
+        }
+        return with(next, loads.replace(replaced, byNumber.values()));
+    }
+
+    private TopicsImage with(TopicImage topic, BrokerLoads newLoads) {
         TopicImage added = topic.withDefaults(defaults);
         int replaced = withId(topic.id()).map(old -> old.partitions().size()).orElse(0);
         return new TopicsImage(
                 byName.plus(topic.name(), added),
                 byId.plus(topic.id(), added),
                 defaults,
-                partitionCount - replaced + topic.partitions().size());
+                partitionCount - replaced + topic.partitions().size(),
+                newLoads);
     }
 
     public TopicsImage without(TopicId id) {
@@ -54,14 +78,15 @@ public record TopicsImage(
                         byName.minus(topic.name()),
                         byId.minus(id),
                         defaults,
-                        partitionCount - topic.partitions().size());
+                        partitionCount - topic.partitions().size(),
+                        loads.replace(topic.partitions(), List.of()));
     }
 
     TopicsImage withDefaults(PMap<String, String> newDefaults) {
         if (defaults.equals(newDefaults)) {
             return this;
         }
-        TopicsImage updated = new TopicsImage(byName, byId, newDefaults, partitionCount);
+        TopicsImage updated = new TopicsImage(byName, byId, newDefaults, partitionCount, loads);
         for (TopicImage topic : byName.values()) {
             updated = updated.with(topic);
         }
