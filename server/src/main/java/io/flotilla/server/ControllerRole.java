@@ -141,7 +141,15 @@ final class ControllerRole implements AutoCloseable {
         GrpcProber prober = new GrpcProber(security::openChannel);
         ActiveController active = new ActiveController(
                 new ActiveController.Ports(
-                        controllerLoop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
+                        controllerLoop,
+                        threads.pool("controller-planner"),
+                        clock,
+                        commands,
+                        prober,
+                        metadata,
+                        hints,
+                        UUID::randomUUID,
+                        commands::resign),
                 settings(config));
         Supplier<Map<Integer, String>> voters = () -> hints.endpoints(voterIds(raft));
         MetadataFeed feed = new MetadataFeed(FeedConfig.DEFAULT, feedLoop, () -> activeIfReady(raft, hints), voters);

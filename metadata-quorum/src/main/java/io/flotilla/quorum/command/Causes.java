@@ -7,6 +7,8 @@ import java.util.stream.Collectors;
 
 /** Describes a command for operators, as the cause shown in the history of each partition that it changed. */
 final class Causes {
+    private static final String LEADER_BALANCING = "the active controller ran a preferred leader election";
+
     private Causes() {}
 
     static String of(Command command) {
@@ -29,8 +31,11 @@ final class Causes {
             case ALTER_TOPIC_CONFIGS -> principal(command) + " changed the topic's configs";
             case SET_STATIC_CONFIGS -> "the active controller applied the defaults of its server.properties";
             case ADMINISTER ->
-                principal(command) + " " + describe(command.getAdminister().getOperationCase());
-            case BALANCE_LEADERS -> "the active controller ran a preferred leader election";
+                command.getTerm() != 0 && command.getAdminister().hasElectLeaders()
+                        ? LEADER_BALANCING
+                        : principal(command) + " "
+                                + describe(command.getAdminister().getOperationCase());
+            case BALANCE_LEADERS -> LEADER_BALANCING;
             case MOVE_REPLICAS ->
                 "the active controller moved it: " + command.getMoveReplicas().getReason();
             case REPLACE_LEADERS -> command.getReplaceLeaders().getReason();

@@ -57,11 +57,13 @@ public final class ActiveController implements LeadershipListener, DeltaListener
      * The controller's dependencies.
      *
      * @param loop runs one task at a time, in order, and never blocks for long
+     * @param planners runs the tasks that may read every partition, one of each kind at a time
      * @param ids generates random ids
      * @param resign starts handing over to another voter; false if there is none
      */
     public record Ports(
             Executor loop,
+            Executor planners,
             Clock clock,
             Commands commands,
             Prober prober,

@@ -5,7 +5,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.BeginShutdownCommand;
@@ -242,7 +241,7 @@ final class BrokerStreams {
             return response.build();
         }
         if (stream.leadsNothingSince < 0) {
-            int leaderships = leaderships(image, broker.brokerId());
+            int leaderships = image.topics().loads().of(broker.brokerId()).leaderships();
             response.setLeaderships(leaderships);
             stream.leadsNothingSince = leaderships == 0 ? image.revision() : -1;
         }
@@ -257,13 +256,5 @@ final class BrokerStreams {
             response.setMayShutDown(true);
         }
         return response.build();
-    }
-
-    private static int leaderships(MetadataImage image, int broker) {
-        return (int) image.topics().byName().values().stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .mapToInt(PartitionState::leader)
-                .filter(leader -> leader == broker)
-                .count();
     }
 }

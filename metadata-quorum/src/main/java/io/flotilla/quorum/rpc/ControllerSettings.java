@@ -13,7 +13,7 @@ import java.util.Map;
  */
 public record ControllerSettings(
         String clusterId, LivenessConfig liveness, Map<String, String> staticConfigs, LeaderBalancing balancing) {
-    /** With Kafka's defaults for the leader rebalance. */
+    /** With the defaults for the leader rebalance. */
     public ControllerSettings(String clusterId, LivenessConfig liveness, Map<String, String> staticConfigs) {
         this(clusterId, liveness, staticConfigs, LeaderBalancing.DEFAULT);
     }

@@ -17,7 +17,7 @@ import io.flotilla.proto.internal.v1.ReplaceLeadersCommand;
 import io.flotilla.proto.internal.v1.SetStaticConfigsCommand;
 import io.flotilla.quorum.command.ImageDigest;
 import io.flotilla.quorum.command.admin.AutoBalancer;
-import io.flotilla.quorum.command.admin.BalanceLeaders;
+import io.flotilla.quorum.command.admin.LeaderBalancer;
 import io.flotilla.quorum.command.broker.DegradedBrokers;
 import io.flotilla.quorum.liveness.BrokerSessions;
 import io.flotilla.quorum.liveness.ControllerReachability;
@@ -28,6 +28,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -42,6 +44,7 @@ final class ControllerTerm {
     private static final long RETRY_NANOS = 200 * NANOS_PER_MS;
     private static final long MOVE_NANOS = 1_000 * NANOS_PER_MS;
     private static final String MOVES = "the automatic balancing";
+    private static final String ELECTIONS = "the leader rebalance";
 
     /** Ticks come about every 20 ms; a longer gap than this is a pause of the process. */
     private static final long TICK_NANOS_MAX = 250 * NANOS_PER_MS;
@@ -52,10 +55,11 @@ final class ControllerTerm {
     private final BrokerSessions sessions;
     private final BrokerStreams streams;
     private final ControllerReachability reachability;
-    /** The purposes of the commands in flight, so that none is submitted twice concurrently. */
+    /** The purposes of the plans and commands in flight, so that none runs twice concurrently. */
     private final Set<String> inProgress = new TreeSet<>();
 
     private final AutoBalancer balancer = new AutoBalancer();
+    private final LeaderBalancer leaderBalancer;
     private long bootstrapAtNanos;
     private long moveAtNanos;
     private long publishAtNanos;
@@ -77,14 +81,12 @@ final class ControllerTerm {
         this.tickedAtNanos = bootstrapAtNanos;
         this.healthCheckAtNanos = bootstrapAtNanos;
         this.moveAtNanos = bootstrapAtNanos;
-        this.balanceAtNanos = bootstrapAtNanos + balanceNanos();
+        this.balanceAtNanos = bootstrapAtNanos;
+        this.leaderBalancer = new LeaderBalancer(
+                settings.balancing().imbalancePercentMax(), settings.balancing().intervalSeconds(), balanceAtNanos);
         this.reachability = reachability;
         reachability.brokers(image().brokers().byId().keySet(), tickedAtNanos);
         reachability.reset(tickedAtNanos);
-    }
-
-    private long balanceNanos() {
-        return settings.balancing().intervalSeconds() * 1000L * NANOS_PER_MS;
     }
 
     void tick() {
@@ -95,23 +97,21 @@ final class ControllerTerm {
             bootstrap();
         }
         publishStaticConfigs(now);
-        if (settings.balancing().enabled() && now - balanceAtNanos >= 0) {
-            balanceAtNanos = now + balanceNanos();
-            balance();
+        if (settings.balancing().enabled() && now - balanceAtNanos >= 0 && !inProgress.contains(ELECTIONS)) {
+            balanceAtNanos = now + MOVE_NANOS;
+            balanceLeaders(now);
         }
         if (!checkReachability(now)) {
             return;
         }
         if (now - moveAtNanos >= 0 && !inProgress.contains(MOVES)) {
             moveAtNanos = now + MOVE_NANOS;
-            balancer.next(image(), now).ifPresent(this::move);
+            plan(MOVES, () -> balancer.next(image(), now), command -> command.ifPresent(this::move));
         }
         FenceBrokersCommand.Builder fence = FenceBrokersCommand.newBuilder();
         if (now - healthCheckAtNanos >= 0) {
             healthCheckAtNanos = now + settings.liveness().repeatNanos();
-            DegradedBrokers degraded = new DegradedBrokers(image(), streams.health());
-            fence.addAllBrokers(degraded.fencings());
-            degraded.replacements().forEach(this::replaceLeaders);
+            checkHealth();
         }
         for (LivenessAction action : sessions.due(now)) {
             if (action instanceof Probe probe) {
@@ -125,6 +125,45 @@ final class ControllerTerm {
         }
         if (fence.getBrokersCount() > 0) {
             fence(fence);
+        }
+    }
+
+    /**
+     * Computes a result off the loop, where it would delay heartbeats, and uses it on the loop if the term has not
+     * ended. Does nothing if a plan or command with the same purpose is in flight.
+     */
+    private <T> void plan(String purpose, Supplier<T> planner, Consumer<T> onPlanned) {
+        if (!inProgress.add(purpose)) {
+            return;
+        }
+        ports.planners().execute(() -> {
+            try {
+                T result = planner.get();
+                ports.loop().execute(() -> {
+                    inProgress.remove(purpose);
+                    if (!ended) {
+                        onPlanned.accept(result);
+                    }
+                });
+            } catch (RuntimeException e) {
+                ports.loop().execute(() -> inProgress.remove(purpose));
+                LOG.error("{} failed", purpose, e);
+            }
+        });
+    }
+
+    private void checkHealth() {
+        DegradedBrokers degraded = new DegradedBrokers(image(), streams.health());
+        if (!degraded.isEmpty()) {
+            plan("the search for stalled brokers", degraded::fencings, stalled -> {
+                if (!stalled.isEmpty()) {
+                    fence(FenceBrokersCommand.newBuilder().addAllBrokers(stalled));
+                }
+            });
+            plan(
+                    "the search for degraded leaders",
+                    degraded::replacements,
+                    found -> found.forEach(this::replaceLeaders));
         }
     }
 
@@ -181,10 +220,7 @@ final class ControllerTerm {
             if (fence.getBrokersList().stream().noneMatch(this::isFenced)) {
                 return; // the brokers have registered again
             }
-            long leaderless = image().topics().byName().values().stream()
-                    .flatMap(topic -> topic.partitions().stream())
-                    .filter(partition -> !partition.hasLeader())
-                    .count();
+            int leaderless = image().topics().loads().leaderless();
             LOG.info(
                     "fenced {} after {} ms and elected new leaders where possible; {} partitions have no leader",
                     ids,
@@ -248,15 +284,18 @@ final class ControllerTerm {
                                 settings.staticConfigs()));
     }
 
-    private void balance() {
-        if (!new DegradedBrokers(image(), streams.health()).isEmpty()) {
-            LOG.info("Skipping the preferred leader election: a broker is stalled, out of space or unreachable");
-            return;
-        }
-        BalanceLeaders.proposal(image(), settings.balancing().limits()).ifPresent(command -> {
-            if (submit("the leader rebalance", command)) {
-                LOG.info("leader imbalance exceeds the threshold; electing preferred leaders");
+    private void balanceLeaders(long nowNanos) {
+        DegradedBrokers degraded = new DegradedBrokers(image(), streams.health());
+        plan(ELECTIONS, () -> leaderBalancer.next(image(), degraded::isHealthy, nowNanos), elections -> {
+            if (leaderBalancer.hasPending()) {
+                balanceAtNanos = nowNanos;
             }
+            elections.ifPresent(command -> {
+                LOG.info(
+                        "Electing the preferred leaders of {} partitions",
+                        command.getAdminister().getElectLeaders().getTopicsCount());
+                submit(ELECTIONS, command);
+            });
         });
     }
 
@@ -297,7 +336,10 @@ final class ControllerTerm {
 
     /** Makes every voter compare its image at this revision with the leader's. */
     void compare(MetadataImage image) {
-        submit("the metadata digest comparison at revision " + image.revision(), ImageDigest.comparison(image));
+        plan(
+                "the metadata digest",
+                () -> ImageDigest.comparison(image),
+                command -> submit("the metadata digest comparison at revision " + image.revision(), command));
     }
 
     void heartbeat(HeartbeatCall call, HeartbeatRequest request) {

@@ -33,6 +33,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * A controller on the test's thread, with in-process gRPC, a manual clock, scripted probes, and a log that applies
@@ -49,6 +50,7 @@ final class ControllerNode implements AutoCloseable {
     /** Whether another voter could take over. */
     boolean hasSuccessor;
 
+    Executor planners = Runnable::run;
     int resignations;
 
     final List<Integer> probed = new ArrayList<>();
@@ -72,7 +74,15 @@ final class ControllerNode implements AutoCloseable {
         TopicDefaults defaults = TopicDefaults.newBuilder().setPartitions(2).build();
         active = new ActiveController(
                 new ActiveController.Ports(
-                        loop, clock, this::submit, this::probe, metadata, hints, this::id, this::resign),
+                        loop,
+                        task -> planners.execute(task),
+                        clock,
+                        this::submit,
+                        this::probe,
+                        metadata,
+                        hints,
+                        this::id,
+                        this::resign),
                 new ControllerSettings(
                         "c1", LivenessConfig.ofSessionMs(3000), Map.of(), new LeaderBalancing(true, 1, 10)));
         feed = new MetadataFeed(FeedConfig.DEFAULT, loop, hints, Map::of);

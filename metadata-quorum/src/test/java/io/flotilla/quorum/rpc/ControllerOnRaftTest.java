@@ -157,7 +157,7 @@ class ControllerOnRaftTest {
             Prober prober = broker -> CompletableFuture.completedFuture(ProbeResult.NO_RESPONSE);
             ActiveController active = new ActiveController(
                     new ActiveController.Ports(
-                            loop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
+                            loop, loop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
                     new ControllerSettings("", LivenessConfig.ofSessionMs(3000), Map.of()));
             metadata.follow(active);
             metadata.follow(new DeltaListener() {

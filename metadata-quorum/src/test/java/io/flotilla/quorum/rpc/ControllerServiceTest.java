@@ -332,7 +332,7 @@ class ControllerServiceTest {
 
         assertThat(partition().plan().nextLeader()).isEqualTo(1);
         assertThat(controller.submitted)
-                .filteredOn(Command::hasBalanceLeaders)
+                .filteredOn(command -> command.getAdminister().hasElectLeaders())
                 .singleElement()
                 .matches(command -> command.getTerm() == 1);
     }

@@ -145,7 +145,7 @@ public record NodeConfig(
      */
     public record Setting(String key, String value, boolean given) {}
 
-    /** When the active controller moves leaderships back to the preferred leaders. */
+    /** When the active controller moves leaderships back to the preferred leaders; an unset interval is 0. */
     public record Balancing(boolean enabled, int intervalSeconds, int imbalancePercentMax) {}
 
     /** The defaults for a new topic; replicationFactor 0 means min(3, brokers). */
@@ -238,7 +238,9 @@ public record NodeConfig(
                 topicDefaults(properties),
                 new Balancing(
                         properties.flag(ServerKey.AUTO_LEADER_REBALANCE_ENABLE),
-                        properties.number(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS),
+                        properties.isGiven(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS)
+                                ? properties.number(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS)
+                                : 0,
                         properties.number(ServerKey.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)),
                 Groups.of(properties),
                 Transactions.of(properties),

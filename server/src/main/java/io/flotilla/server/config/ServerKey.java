@@ -465,7 +465,7 @@ public enum ServerKey {
             "leader.imbalance.check.interval.seconds",
             "300",
             ValueCheck.between(1, 86_400),
-            "how often the active controller checks for leader imbalance"),
+            "if set, how often leader imbalance is checked; otherwise leaders return after 30 s in service"),
     LEADER_IMBALANCE_PER_BROKER_PERCENTAGE(
             "leader.imbalance.per.broker.percentage",
             "10",

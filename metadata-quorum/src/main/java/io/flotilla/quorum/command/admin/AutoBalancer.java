@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * runs a rebalance that was requested. An imbalance alone starts nothing, so an operator's assignment stays as it is.
  *
  * <p>Its state lasts for one term. The next controller plans again from the {@link BrokerMark marks}, and restarts the
- * timeouts. Owned by the active controller's loop.
+ * timeouts. Not thread-safe: calls must not overlap.
  */
 public final class AutoBalancer {
     /** Plans per rebalance. The later ones cover the moves that were skipped, and the partitions that were moving. */
@@ -237,9 +237,10 @@ public final class AutoBalancer {
     }
 
     static boolean hasReplicas(MetadataImage image, Set<Integer> brokers) {
-        return image.topics().byName().values().stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .anyMatch(state -> !Collections.disjoint(brokers, state.targetReplicas()));
+        return brokers.stream().anyMatch(id -> image.topics().loads().of(id).replicas() > 0)
+                && image.topics().byName().values().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .anyMatch(state -> !Collections.disjoint(brokers, state.targetReplicas()));
     }
 
     private static Set<Integer> ids(Stream<BrokerRegistration> brokers) {

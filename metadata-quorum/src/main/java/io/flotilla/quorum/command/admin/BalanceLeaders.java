@@ -48,7 +48,7 @@ public final class BalanceLeaders {
         return draft.accept();
     }
 
-    private static boolean movable(MetadataImage image, PartitionState state, int preferred) {
+    static boolean movable(MetadataImage image, PartitionState state, int preferred) {
         return state.hasLeader()
                 && state.leader() != preferred
                 && !state.plan().movesLeader()

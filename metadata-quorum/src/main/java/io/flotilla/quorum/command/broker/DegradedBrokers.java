@@ -12,7 +12,9 @@ import io.flotilla.proto.internal.v1.ReplaceLeadersCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.IntPredicate;
 
 /**
@@ -32,20 +34,25 @@ public final class DegradedBrokers {
     /** By broker id; excludes brokers that are fenced or shutting down. */
     private final Map<Integer, BrokerHealth> reports;
 
+    /** The brokers that another reports as unreachable. */
+    private final Set<Integer> unreachable = new TreeSet<>();
+
     /** @param reports by broker id; a broker without a report is neither degraded nor a possible successor */
     public DegradedBrokers(MetadataImage image, Map<Integer, BrokerHealth> reports) {
         this.image = image;
         this.reports = new TreeMap<>(reports);
         this.reports.keySet().removeIf(id -> !image.brokers().eligible(id));
+        this.reports.values().forEach(health -> unreachable.addAll(health.getUnreachableBrokersList()));
     }
 
     /** Whether no reporting broker has a stalled or full disk, or is unreachable from another. */
     public boolean isEmpty() {
-        return reports.keySet().stream().noneMatch(this::isDegraded);
+        return reports.keySet().stream().allMatch(this::isHealthy);
     }
 
-    private boolean isDegraded(int broker) {
-        return !canAppend(broker) || !unreachableFrom(broker).isEmpty();
+    /** Whether the broker is in service, reports a working disk, and no other reports it as unreachable. */
+    public boolean isHealthy(int broker) {
+        return canAppend(broker) && !unreachable.contains(broker);
     }
 
     /** The brokers to fence: those whose stalled disk blocks a partition that much faster replicas could serve. */
@@ -103,6 +110,9 @@ public final class DegradedBrokers {
     }
 
     private List<LeaderReplacement> replacementsOf(int leader) {
+        if (image.topics().loads().of(leader).leaderships() == 0) {
+            return List.of();
+        }
         List<LeaderReplacement> replacements = new ArrayList<>();
         for (TopicImage topic : image.topics().byName().values()) {
             for (int index = 0; index < topic.partitions().size() && replacements.size() < REPLACEMENTS_MAX; index++) {

@@ -60,6 +60,7 @@ final class ControllerWiring {
         active = new ActiveController(
                 new ActiveController.Ports(
                         controllerLoop,
+                        new TaskThread(process),
                         process.clock(),
                         command -> commands.submit(
                                 withInitialLevel(command, env.metadata().initialLevel())),
