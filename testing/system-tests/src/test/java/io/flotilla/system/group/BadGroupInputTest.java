@@ -102,9 +102,9 @@ class BadGroupInputTest {
         try (PollingMember member = new PollingMember(config(group), TOPIC);
                 Consumer outside = new Consumer(config(group, "enable.auto.commit", "false"))) {
             Await.until(
-                    "the member owns the partition",
+                    "the member has read the partition",
                     TIMEOUT,
-                    () -> member.owned().contains(PARTITION));
+                    () -> member.read().getOrDefault(PARTITION, List.of()).size() == RECORDS);
             outside.assign(List.of(PARTITION));
             assertThatThrownBy(() -> outside.commitSync(Map.of(PARTITION, new OffsetAndMetadata(1))))
                     .isInstanceOfSatisfying(
