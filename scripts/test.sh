@@ -170,6 +170,8 @@ summary() {
     errors=$((errors + $(count errors "$report")))
     skipped=$((skipped + $(count skipped "$report")))
   done
+  # A truncated CI log keeps its end.
+  grep -E -A3 '^.ERROR.*(<<< (FAILURE|ERROR)!)$' "$log" | awk 'NR <= 40' || true
   say "Tests run: $tests, Failures: $failures, Errors: $errors, Skipped: $skipped"
   [ "$tests" -gt 0 ] && [ "$failures" = 0 ] && [ "$errors" = 0 ]
 }
