@@ -2,10 +2,12 @@ package io.flotilla.kafka.api;
 
 import io.flotilla.model.time.Clock;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -15,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A broker's fetch sessions (KIP-227), with limits on the number of sessions and of partitions. As in Kafka, a session
  * stays until its client closes it or another needs its place: then one that was unused for two minutes is evicted, or
- * else the smallest that is older than two minutes, if it is smaller than the new one. Thread-safe.
+ * else the smallest that is older than two minutes, if it is smaller than the new one. Thread-safe. Most fetches lock
+ * only their slot. Lock order: cache, slot.
  */
 public final class FetchSessionCache {
     static final long EVICTION_NANOS = TimeUnit.MINUTES.toNanos(2);
@@ -28,12 +31,17 @@ public final class FetchSessionCache {
     /** One partition is cached per this much network memory. It takes about 300 bytes, and always under 1 KiB. */
     private static final int NETWORK_BYTES_PER_PARTITION = 4 << 10;
 
+    private static final long REORDER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final int slotsMax;
     private final long partitionsMax;
     private final Clock clock;
 
-    /** By session id, least recently used first. */
-    private final Map<Integer, Slot> slots = new LinkedHashMap<>();
+    /** By session id. Changed under the cache's lock. */
+    private final Map<Integer, Slot> slots = new ConcurrentHashMap<>();
+
+    /** Least recently used first, to within {@link #REORDER_NANOS}. */
+    private final Set<Slot> byUse = new LinkedHashSet<>();
 
     /** The sessions that were older than {@link #EVICTION_NANOS} at their last use, smallest first. */
     private final NavigableSet<Slot> evictable =
@@ -48,7 +56,8 @@ public final class FetchSessionCache {
     private static final class Slot {
         final FetchSession session;
         final long createdNanos;
-        long usedNanos;
+        volatile long usedNanos;
+        long reorderedNanos;
         int size;
         int nextEpoch = 1;
         boolean inUse = true;
@@ -58,6 +67,7 @@ public final class FetchSessionCache {
             this.session = session;
             this.createdNanos = nowNanos;
             this.usedNanos = nowNanos;
+            this.reorderedNanos = nowNanos - REORDER_NANOS;
             this.size = session.size();
         }
     }
@@ -118,27 +128,41 @@ public final class FetchSessionCache {
         return new Opened(session, Errors.NONE);
     }
 
-    private synchronized Opened acquire(FetchRequestData request, boolean usesTopicIds, String principal) {
+    private Opened acquire(FetchRequestData request, boolean usesTopicIds, String principal) {
         Slot slot = find(request.sessionId(), principal);
         if (slot == null) {
             return new Opened(null, Errors.FETCH_SESSION_ID_NOT_FOUND);
         }
-        if (slot.inUse || slot.nextEpoch != request.sessionEpoch()) {
-            return new Opened(null, Errors.INVALID_FETCH_SESSION_EPOCH);
+        synchronized (slot) {
+            if (slotOf(slot.session) == null) {
+                return new Opened(null, Errors.FETCH_SESSION_ID_NOT_FOUND);
+            }
+            if (slot.inUse || slot.nextEpoch != request.sessionEpoch()) {
+                return new Opened(null, Errors.INVALID_FETCH_SESSION_EPOCH);
+            }
+            if (slot.session.usesTopicIds != usesTopicIds) {
+                return new Opened(null, Errors.FETCH_SESSION_TOPIC_ID_ERROR);
+            }
+            slot.inUse = true;
+            slot.nextEpoch = slot.nextEpoch == Integer.MAX_VALUE ? 1 : slot.nextEpoch + 1;
         }
-        if (slot.session.usesTopicIds != usesTopicIds) {
-            return new Opened(null, Errors.FETCH_SESSION_TOPIC_ID_ERROR);
-        }
-        slot.inUse = true;
-        slot.nextEpoch = slot.nextEpoch == Integer.MAX_VALUE ? 1 : slot.nextEpoch + 1;
         slot.usedNanos = clock.nanos();
-        slots.remove(slot.session.id);
-        slots.put(slot.session.id, slot);
+        if (slot.usedNanos - slot.reorderedNanos >= REORDER_NANOS) {
+            reorder(slot);
+        }
+        return new Opened(slot.session, Errors.NONE);
+    }
+
+    private synchronized void reorder(Slot slot) {
+        if (!byUse.remove(slot)) {
+            return;
+        }
+        byUse.add(slot);
+        slot.reorderedNanos = slot.usedNanos;
         if (!slot.mature && slot.usedNanos - slot.createdNanos > EVICTION_NANOS) {
             slot.mature = true;
             evictable.add(slot);
         }
-        return new Opened(slot.session, Errors.NONE);
     }
 
     /** Null if the session does not exist or belongs to another principal. */
@@ -160,10 +184,15 @@ public final class FetchSessionCache {
     }
 
     /** Updates the session's partition count. Returns false if the session was evicted, or no longer fits. */
-    private synchronized boolean resize(FetchSession session) {
+    private boolean resize(FetchSession session) {
         Slot slot = slotOf(session);
-        if (slot == null || (slot.size == session.size() && session.isCacheable())) {
-            return slot != null;
+        return slot != null && ((slot.size == session.size() && session.isCacheable()) || reinsert(session));
+    }
+
+    private synchronized boolean reinsert(FetchSession session) {
+        Slot slot = slotOf(session);
+        if (slot == null) {
+            return false;
         }
         remove(slot);
         slot.size = session.size();
@@ -191,7 +220,7 @@ public final class FetchSessionCache {
             return false;
         }
         while (slots.size() >= slotsMax || partitions + size > partitionsMax) {
-            Slot victim = slots.values().iterator().next();
+            Slot victim = byUse.iterator().next();
             if (clock.nanos() - victim.usedNanos <= EVICTION_NANOS) {
                 victim = evictable.isEmpty() ? null : evictable.first();
                 if (victim == null || victim.size >= size || partitions - victim.size + size > partitionsMax) {
@@ -206,6 +235,7 @@ public final class FetchSessionCache {
 
     private void insert(Slot slot) {
         slots.put(slot.session.id, slot);
+        byUse.add(slot);
         partitions += slot.size;
         if (slot.mature) {
             evictable.add(slot);
@@ -214,10 +244,15 @@ public final class FetchSessionCache {
 
     /** A session that is in use is closed when its request ends. */
     private void remove(Slot slot) {
-        slots.remove(slot.session.id);
+        byUse.remove(slot);
         partitions -= slot.size;
         evictable.remove(slot);
-        if (!slot.inUse) {
+        boolean inUse;
+        synchronized (slot) {
+            slots.remove(slot.session.id);
+            inUse = slot.inUse;
+        }
+        if (!inUse) {
             slot.session.close();
         }
     }
@@ -230,12 +265,15 @@ public final class FetchSessionCache {
         }
     }
 
-    private synchronized boolean returnToSlot(FetchSession session) {
+    private boolean returnToSlot(FetchSession session) {
         Slot slot = slotOf(session);
-        if (slot != null) {
-            slot.inUse = false;
+        if (slot == null) {
+            return false;
         }
-        return slot != null;
+        synchronized (slot) {
+            slot.inUse = false;
+            return slotOf(session) != null;
+        }
     }
 
     /** Ends a request without a response, after which the client cannot continue the session. */

@@ -1,11 +1,11 @@
 package io.flotilla.kafka.api;
 
 import io.flotilla.broker.request.network.CallMemory;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +17,7 @@ public final class ShareSessionCache {
     /** Kafka's clients use one. */
     static final int SESSIONS_PER_CONNECTION_MAX = 16;
 
-    private final Map<Key, Entry> sessions = new HashMap<>();
+    private final Map<Key, Entry> sessions = new ConcurrentHashMap<>();
 
     /** Includes the principal, because member ids are not secret. */
     record Key(String principal, String group, String member) {}
@@ -47,7 +47,8 @@ public final class ShareSessionCache {
         return session;
     }
 
-    synchronized @Nullable ShareSession find(Key key) {
+    @Nullable
+    ShareSession find(Key key) {
         Entry entry = sessions.get(key);
         return entry == null ? null : entry.session;
     }

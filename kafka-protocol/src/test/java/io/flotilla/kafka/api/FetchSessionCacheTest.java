@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.security.AclsImage;
 import io.flotilla.model.time.Clock;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -21,6 +23,17 @@ class FetchSessionCacheTest {
 
     private long nowNanos;
     private FetchSessionCache cache = cache(2, 100);
+
+    @Test
+    void aBusySessionDoesNotLockTheCache() throws Exception {
+        int id = create(1);
+        resume(id, 1);
+        FetchSessionCache lock = cache;
+        synchronized (lock) {
+            assertThat(CompletableFuture.supplyAsync(() -> resume(id, 2)).get(1, TimeUnit.MINUTES))
+                    .isEqualTo(Errors.NONE);
+        }
+    }
 
     @Test
     void aFullCacheDeclinesSessionsWhileAllAreRecent() {

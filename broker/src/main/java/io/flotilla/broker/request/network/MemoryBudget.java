@@ -2,14 +2,19 @@ package io.flotilla.broker.request.network;
 
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.time.Clock;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,11 +28,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>What a {@link Response} holds beyond its allowance is <em>growth</em>. It delays no other response and lowers no
  * allowance. If the limit is exceeded, its holders are evicted before all others that make progress.
+ *
+ * <p>While memory is plentiful, a request locks only its {@link Connection}, and updates the totals atomically. The
+ * budget's own lock guards waiting, eviction and the set of connections. Lock order: response, budget, connection.
  */
 public final class MemoryBudget {
     /** Every connection may reserve, and every stream may send, this much however busy the node is. */
     static final int GUARANTEED_BYTES = 8 << 10;
 
+    private static final long STOPPED = Long.MAX_VALUE;
     private static final int RESPONSE_ALLOWANCE_MAX = 2 << 20;
     private static final int READ_AHEAD_MAX = 8 << 20;
 
@@ -54,42 +63,53 @@ public final class MemoryBudget {
     /** Oldest first. Empty unless there is an overdraft. */
     private final Set<Reservation> waiting = new LinkedHashSet<>();
 
-    /** Accounts whose memory only the client can free, least recent progress first. */
-    private final Set<Account> awaitingClient = new LinkedHashSet<>();
+    /**
+     * The stall timers that were running at {@link #scannedNanos}, oldest first; any other was started later. Keeping
+     * all timers in order would take the budget's lock on every read and write.
+     */
+    private final Queue<StallTimer> stallTimers = new ArrayDeque<>();
+
+    private OptionalLong scannedNanos = OptionalLong.empty();
 
     /** The one reservation that may exceed the pool. Waiting requests get it oldest first, so that none starves. */
-    private @Nullable Reservation overdraft;
+    private volatile @Nullable Reservation overdraft;
 
     /** Excludes the overdraft. */
-    private long reservedBytes;
+    private final AtomicLong reservedBytes = new AtomicLong();
 
     /** Excludes growth. */
-    private long chargedBytes;
+    private final AtomicLong chargedBytes = new AtomicLong();
 
     /** At most {@link #growthBytesMax}, plus what concurrent responses add before they ask again. */
-    private long growthBytes;
+    private final AtomicLong growthBytes = new AtomicLong();
 
     /** The account of the one large response that may exceed the limit, so that any record can be fetched. */
     private @Nullable Account largeResponse;
 
-    /** The unreleased bytes of that response; at most the account's bytes. */
-    private long largeResponseBytes;
-
     /** Bytes leased from buffer pools, which have their own limits and belong to no connection. */
-    private long pooledBytes;
+    private final AtomicLong pooledBytes = new AtomicLong();
 
     /** Since when {@link #makeRoom} has refused every response; Long.MAX_VALUE if it accepted the last one. */
-    private long fullSinceNanos = Long.MAX_VALUE;
+    private volatile long fullSinceNanos = Long.MAX_VALUE;
 
     /** Flow-control credit of all streams beyond their reservations; at most a quarter of the limit. */
-    private long readAheadBytes;
+    private final AtomicLong readAheadBytes = new AtomicLong();
 
-    private int readAheadStreams;
+    private final AtomicInteger readAheadStreams = new AtomicInteger();
 
     /** No waiting reservation is smaller. */
     private int smallestWaitingBytes = Integer.MAX_VALUE;
 
     private long evictions;
+
+    private record StallTimer(Account account, long progressNanos) {}
+
+    private enum ReservationState {
+        WAITING,
+        IN_POOL,
+        OVERDRAFT,
+        RELEASED
+    }
 
     /** @param stallMs how long a client may make no progress on a request or response while memory is short */
     public MemoryBudget(long limitBytes, long stallMs, Clock clock) {
@@ -103,8 +123,13 @@ public final class MemoryBudget {
         return limitBytes;
     }
 
-    public synchronized long usedBytes() {
-        return chargedBytes + growthBytes + pooledBytes + reservedBytes + (overdraft == null ? 0 : overdraft.bytes);
+    public long usedBytes() {
+        Reservation over = overdraft;
+        return chargedBytes.get()
+                + growthBytes.get()
+                + pooledBytes.get()
+                + reservedBytes.get()
+                + (over == null ? 0 : over.bytes);
     }
 
     public synchronized int waitingRequests() {
@@ -123,8 +148,9 @@ public final class MemoryBudget {
     }
 
     /** How many response bytes one stream may buffer now: a sixteenth of what is free. */
-    public synchronized int responseAllowance() {
-        return (int) Math.max(GUARANTEED_BYTES, Math.min(RESPONSE_ALLOWANCE_MAX, (poolBytes - chargedBytes) / 16));
+    public int responseAllowance() {
+        return (int)
+                Math.max(GUARANTEED_BYTES, Math.min(RESPONSE_ALLOWANCE_MAX, (poolBytes - chargedBytes.get()) / 16));
     }
 
     /** The last eighth of the limit, into which {@link #makeRoom} admits no response. */
@@ -133,27 +159,35 @@ public final class MemoryBudget {
     }
 
     /** How much may go to uses that only save time, such as growth and idle buffers; 0 if memory is short. */
-    public synchronized long spareBytes() {
+    public long spareBytes() {
         return isShort() ? 0 : Math.max(0, limitBytes / 8 * 7 - usedBytes());
     }
 
     private boolean isShort() {
-        return !waiting.isEmpty() || chargedBytes > poolBytes / 4 * 3;
+        return (overdraft != null && waitingRequests() > 0) || chargedBytes.get() > poolBytes / 4 * 3;
     }
 
     /** Counts memory that a pool has leased, or released if negative. */
-    public synchronized void addPooled(long delta) {
-        pooledBytes += delta;
+    public void addPooled(long delta) {
+        pooledBytes.addAndGet(delta);
     }
 
     /**
      * Returns whether a response that will be buffered whole may be sent now; if not, the caller retries shortly.
      * Pausing at 7/8 of the limit leaves time to detect stalled connections and evict them instead of busy ones.
      */
-    public synchronized boolean makeRoom(int responseBytes) {
-        long poolGrowthBytes = Math.max(0, limitBytes / 8 - pooledBytes); // headroom, since pools grow unchecked
-        while (usedBytes() - growthBytes + poolGrowthBytes + responseBytes > limitBytes / 8 * 7
-                && chargedBytes > poolBytes) {
+    public boolean makeRoom(int responseBytes) {
+        return (fullSinceNanos == Long.MAX_VALUE && hasRoom(responseBytes)) || evictFor(responseBytes);
+    }
+
+    private boolean hasRoom(int responseBytes) {
+        long poolGrowthBytes = Math.max(0, limitBytes / 8 - pooledBytes.get()); // headroom, since pools grow unchecked
+        return chargedBytes.get() <= poolBytes
+                || usedBytes() - growthBytes.get() + poolGrowthBytes + responseBytes <= limitBytes / 8 * 7;
+    }
+
+    private synchronized boolean evictFor(int responseBytes) {
+        while (!hasRoom(responseBytes)) {
             if (!evictOneStalledFor(2 * EXHAUSTED_STALL_NANOS)) {
                 fullSinceNanos = Math.min(fullSinceNanos, clock.nanos());
                 if (clock.nanos() - fullSinceNanos < FULL_NANOS_MAX) {
@@ -169,37 +203,72 @@ public final class MemoryBudget {
     /** Evicts all stalled connections if memory is short. To be called periodically. */
     public synchronized void evictStalled() {
         boolean evicting = isShort();
+        if (!evicting) {
+            stallTimers.clear(); // they may hold closed connections
+            scannedNanos = OptionalLong.empty();
+        }
         while (evicting) {
             evicting = evictOneStalledFor(stallNanos);
         }
     }
 
     private boolean evictOneStalledFor(long nanos) {
-        if (awaitingClient.isEmpty()) {
+        long nowNanos = clock.nanos();
+        StallTimer oldest = oldestScannedTimer();
+        if (oldest == null && (scannedNanos.isEmpty() || nowNanos - scannedNanos.getAsLong() >= nanos)) {
+            scanTimers(nowNanos);
+            oldest = oldestScannedTimer();
+        }
+        if (oldest == null || nowNanos - oldest.progressNanos < nanos) {
             return false;
         }
-        Account oldest = awaitingClient.iterator().next();
-        long stalledNanos = clock.nanos() - oldest.progressNanos;
-        if (stalledNanos < nanos) {
-            return false;
-        }
-        oldest.connection.evict("it made no progress on a request or response for "
-                + TimeUnit.NANOSECONDS.toMillis(stalledNanos) + " ms");
+        oldest.account.connection.evict("it made no progress on a request or response for "
+                + TimeUnit.NANOSECONDS.toMillis(nowNanos - oldest.progressNanos) + " ms");
         return true;
     }
 
+    private @Nullable StallTimer oldestScannedTimer() {
+        StallTimer oldest = stallTimers.peek();
+        while (oldest != null && oldest.progressNanos != oldest.account.progressNanos) {
+            stallTimers.remove();
+            oldest = stallTimers.peek();
+        }
+        return oldest;
+    }
+
+    private void scanTimers(long nowNanos) {
+        List<StallTimer> running = new ArrayList<>();
+        connections.forEach(connection -> connection.addRunningTimers(running));
+        running.sort(Comparator.comparingLong(StallTimer::progressNanos));
+        stallTimers.addAll(running);
+        scannedNanos = OptionalLong.of(nowNanos);
+    }
+
+    /** The caller must not hold a connection's lock. */
     private void enforceLimit() {
-        while (usedBytes() > limitBytes && chargedBytes - largeResponseBytes > poolBytes) {
+        if (chargedBytes.get() > poolBytes && usedBytes() > limitBytes) {
+            evictDownToLimit();
+        }
+    }
+
+    private synchronized void evictDownToLimit() {
+        // Reads the exempt bytes first: a concurrent release must not look like a loss of the exemption.
+        while (poolBytes + largeResponseBytes() < chargedBytes.get() && usedBytes() > limitBytes) {
             if (evictOneStalledFor(EXHAUSTED_STALL_NANOS)) {
                 continue;
             }
-            if (growthBytes > 0) {
-                Connection largest = Collections.max(connections, Comparator.comparingLong(one -> one.growth));
-                largest.evict("its fetch response held the most spare memory, " + largest.growth + " bytes");
+            Connection largest = Collections.max(connections, Comparator.comparingLong(one -> one.growth));
+            long growth = largest.growth;
+            if (growth > 0) {
+                largest.evict("its fetch response held the most spare memory, " + growth + " bytes");
             } else {
                 evictLargest();
             }
         }
+    }
+
+    private long largeResponseBytes() {
+        return largeResponse == null ? 0 : largeResponse.largeBytes;
     }
 
     private void evictLargest() {
@@ -208,8 +277,8 @@ public final class MemoryBudget {
     }
 
     /** @param newestFirst set when a closed connection freed the memory: the oldest waiters may be dead too */
-    private void grantWaiting(boolean newestFirst) {
-        long grantable = Math.max(GUARANTEED_BYTES, (poolBytes - reservedBytes) / 2);
+    private synchronized void grantWaiting(boolean newestFirst) {
+        long grantable = Math.max(GUARANTEED_BYTES, (poolBytes - reservedBytes.get()) / 2);
         if (waiting.isEmpty() || (overdraft != null && smallestWaitingBytes > grantable)) {
             return;
         }
@@ -232,7 +301,8 @@ public final class MemoryBudget {
 
     /**
      * How far one stream may send beyond its reserved request, which hides the round trip between requests. HTTP/2
-     * cannot take credit back, so a stream's share stays counted until the client has used it.
+     * cannot take credit back, so a stream's share stays counted until the client has used it. Confined to the stream's
+     * event loop.
      */
     final class ReadAhead {
         private int bytes;
@@ -240,17 +310,21 @@ public final class MemoryBudget {
         /** Returns the new read-ahead, at most {@code wanted}. {@code unused} is credit that the client still has. */
         int resize(long wanted, int unused) {
             if (bytes == 0 && wanted == 0 && unused <= 0) {
-                return 0; // needs no lock: only the stream's event loop uses this object
+                return 0;
             }
-            synchronized (MemoryBudget.this) {
-                readAheadBytes -= bytes;
-                readAheadStreams -= Integer.signum(bytes);
-                long share = Math.max(0, limitBytes / 4 - readAheadBytes) / (4 + readAheadStreams);
+            while (true) {
+                long total = readAheadBytes.get();
+                int otherStreams = readAheadStreams.get() - Integer.signum(bytes);
+                long share = Math.max(0, limitBytes / 4 - (total - bytes)) / (4 + otherStreams);
                 int granted = (int) Math.min(wanted, Math.min(share, READ_AHEAD_MAX));
-                bytes = Math.max(granted, unused);
-                readAheadBytes += bytes;
-                readAheadStreams += Integer.signum(bytes);
-                return granted;
+                int held = Math.max(granted, unused);
+                if (held == bytes) {
+                    return granted;
+                } else if (readAheadBytes.compareAndSet(total, total - bytes + held)) {
+                    readAheadStreams.addAndGet(Integer.signum(held) - Integer.signum(bytes));
+                    bytes = held;
+                    return granted;
+                }
             }
         }
     }
@@ -260,31 +334,39 @@ public final class MemoryBudget {
         private final Consumer<String> onEvicted;
         private final Set<Account> accounts = new HashSet<>();
         private long reserved;
-        private long charged;
-        private long growth;
+        private volatile long charged;
+        private volatile long growth;
         private volatile boolean closed;
 
         private Connection(Consumer<String> onEvicted) {
             this.onEvicted = onEvicted;
         }
 
-        public Account openAccount() {
-            synchronized (MemoryBudget.this) {
-                Account account = new Account(this);
-                account.open = !closed && accounts.add(account);
-                return account;
-            }
+        public synchronized Account openAccount() {
+            Account account = new Account(this);
+            account.open = !closed && accounts.add(account);
+            return account;
         }
 
         /** Reserves memory for a request; {@code onGranted} runs only if the reservation had to wait. */
         public Reservation reserve(int bytes, Runnable onGranted) {
-            synchronized (MemoryBudget.this) {
-                Reservation reservation = new Reservation(this, bytes, onGranted);
-                if (!reservation.tryGrant()) {
-                    waiting.add(reservation);
+            Reservation reservation = new Reservation(this, bytes, onGranted);
+            if (!reservation.tryGrantFromPool()) {
+                synchronized (MemoryBudget.this) {
+                    if (!reservation.tryGrant()) {
+                        waiting.add(reservation);
+                    }
                 }
-                enforceLimit();
-                return reservation;
+            }
+            enforceLimit();
+            return reservation;
+        }
+
+        private synchronized void addRunningTimers(List<StallTimer> running) {
+            for (Account account : accounts) {
+                if (account.progressNanos != STOPPED) {
+                    running.add(new StallTimer(account, account.progressNanos));
+                }
             }
         }
 
@@ -295,9 +377,11 @@ public final class MemoryBudget {
         /** Closes its accounts. Reservations stay until they are released: a partition may still hold the request. */
         public void close() {
             synchronized (MemoryBudget.this) {
-                closed = true;
                 connections.remove(this);
-                List.copyOf(accounts).forEach(Account::close);
+                synchronized (this) {
+                    closed = true;
+                    List.copyOf(accounts).forEach(Account::close);
+                }
             }
         }
 
@@ -313,8 +397,13 @@ public final class MemoryBudget {
         private final Connection connection;
         private long bytes;
         private long growth;
-        private long progressNanos;
         private boolean open;
+
+        /** STOPPED unless only the client can free this memory. */
+        private volatile long progressNanos = STOPPED;
+
+        /** The unreleased bytes of its last large response; at most {@link #bytes}. */
+        private volatile long largeBytes;
 
         private Account(Connection connection) {
             this.connection = connection;
@@ -323,41 +412,51 @@ public final class MemoryBudget {
         /** May evict any connection, including its own. */
         @Override
         public void charge(long amount) {
-            synchronized (MemoryBudget.this) {
+            if (amount > LARGE_RESPONSE_BYTES_MIN && amount <= LARGE_RESPONSE_BYTES_MAX) {
+                chargeLarge(amount);
+            } else {
                 add(amount);
-                if (open
-                        && amount > Math.max(LARGE_RESPONSE_BYTES_MIN, largeResponseBytes)
-                        && amount <= LARGE_RESPONSE_BYTES_MAX) {
-                    largeResponse = this;
-                    largeResponseBytes = amount;
+            }
+            enforceLimit();
+        }
+
+        private void chargeLarge(long amount) {
+            synchronized (MemoryBudget.this) {
+                synchronized (connection) {
+                    add(amount);
+                    if (open && amount > largeResponseBytes()) {
+                        largeResponse = this;
+                        largeBytes = amount;
+                    }
                 }
-                enforceLimit();
             }
         }
 
         @Override
         public void release(long amount) {
-            synchronized (MemoryBudget.this) {
-                add(-amount);
-            }
+            add(-amount);
         }
 
         private void add(long delta) {
-            if (open) {
-                bytes += delta;
-                connection.charged += delta;
-                chargedBytes += delta;
-                if (largeResponse == this && delta < 0) {
-                    largeResponseBytes = Math.max(0, largeResponseBytes + delta);
+            synchronized (connection) {
+                if (open && delta != 0) {
+                    bytes += delta;
+                    connection.charged += delta;
+                    chargedBytes.addAndGet(delta);
+                    if (largeBytes > 0 && delta < 0) {
+                        largeBytes = Math.max(0, largeBytes + delta);
+                    }
                 }
             }
         }
 
         private void addGrowth(long delta) {
-            if (open) {
-                growth += delta;
-                connection.growth += delta;
-                growthBytes += delta;
+            synchronized (connection) {
+                if (open && delta != 0) {
+                    growth += delta;
+                    connection.growth += delta;
+                    growthBytes.addAndGet(delta);
+                }
             }
         }
 
@@ -367,21 +466,17 @@ public final class MemoryBudget {
 
         /** Restarts the stall timer if the client has more to send or read, and stops it otherwise. */
         public void resetStallTimer(boolean running) {
-            synchronized (MemoryBudget.this) {
-                awaitingClient.remove(this);
-                if (open && running) {
-                    progressNanos = clock.nanos();
-                    awaitingClient.add(this);
-                }
+            synchronized (connection) {
+                progressNanos = open && running ? clock.nanos() : STOPPED;
             }
         }
 
         public void close() {
-            synchronized (MemoryBudget.this) {
+            synchronized (connection) {
                 add(-bytes);
                 addGrowth(-growth);
                 open = false;
-                awaitingClient.remove(this);
+                progressNanos = STOPPED;
                 connection.accounts.remove(this);
             }
         }
@@ -403,40 +498,34 @@ public final class MemoryBudget {
 
         /** Includes 7/8 of the growth that others leave. Ask before the first charge, and every few megabytes. */
         @Override
-        public int responseAllowance() {
-            synchronized (MemoryBudget.this) {
-                if (charged == 0) {
-                    baseBytes = MemoryBudget.this.responseAllowance();
-                }
-                long free = growth + Math.min(growthBytesMax() - growthBytes, spareBytes());
-                return (int) Math.min(Integer.MAX_VALUE, baseBytes + Math.max(0, free) / 8 * 7);
+        public synchronized int responseAllowance() {
+            if (charged == 0) {
+                baseBytes = MemoryBudget.this.responseAllowance();
             }
+            long free = growth + Math.min(growthBytesMax() - growthBytes.get(), spareBytes());
+            return (int) Math.min(Integer.MAX_VALUE, baseBytes + Math.max(0, free) / 8 * 7);
         }
 
         /** The first charge is never growth, because the first batch is sent whatever its size. */
         @Override
-        public void charge(long amount) {
-            synchronized (MemoryBudget.this) {
-                if (charged == 0 || charged + growth + amount <= baseBytes) {
-                    charged += amount;
-                    account.charge(amount);
-                } else {
-                    growth += amount;
-                    account.addGrowth(amount);
-                    enforceLimit();
-                }
+        public synchronized void charge(long amount) {
+            if (charged == 0 || charged + growth + amount <= baseBytes) {
+                charged += amount;
+                account.charge(amount);
+            } else {
+                growth += amount;
+                account.addGrowth(amount);
+                enforceLimit();
             }
         }
 
         @Override
-        public void release(long amount) {
-            synchronized (MemoryBudget.this) {
-                long ofGrowth = Math.min(amount, growth);
-                growth -= ofGrowth;
-                account.addGrowth(-ofGrowth);
-                charged -= amount - ofGrowth;
-                account.release(amount - ofGrowth);
-            }
+        public synchronized void release(long amount) {
+            long ofGrowth = Math.min(amount, growth);
+            growth -= ofGrowth;
+            account.addGrowth(-ofGrowth);
+            charged -= amount - ofGrowth;
+            account.release(amount - ofGrowth);
         }
     }
 
@@ -444,8 +533,10 @@ public final class MemoryBudget {
     public final class Reservation {
         private final Connection connection;
         private final Runnable onGranted;
-        private int bytes;
-        private volatile boolean granted;
+        private volatile int bytes;
+
+        /** Leaves IN_POOL under the connection's lock, and the other states under the budget's. */
+        private volatile ReservationState state = ReservationState.WAITING;
 
         private Reservation(Connection connection, int bytes, Runnable onGranted) {
             this.connection = connection;
@@ -454,23 +545,36 @@ public final class MemoryBudget {
         }
 
         public boolean isGranted() {
-            return granted;
+            ReservationState now = state;
+            return now == ReservationState.IN_POOL || now == ReservationState.OVERDRAFT;
         }
 
         /** A connection's total must not exceed what remains free afterwards, which leaves room for smaller ones. */
-        private boolean tryGrant() {
-            long freeAfter = poolBytes - reservedBytes - bytes;
-            if (connection.reserved + bytes <= Math.max(GUARANTEED_BYTES, freeAfter)) {
+        private boolean tryGrantFromPool() {
+            synchronized (connection) {
+                long total;
+                do {
+                    total = reservedBytes.get();
+                    if (connection.reserved + bytes > Math.max(GUARANTEED_BYTES, poolBytes - total - bytes)) {
+                        return false;
+                    }
+                } while (!reservedBytes.compareAndSet(total, total + bytes));
                 connection.reserved += bytes;
-                reservedBytes += bytes;
-                granted = true;
+                state = ReservationState.IN_POOL;
+                return true;
+            }
+        }
+
+        private boolean tryGrant() {
+            if (tryGrantFromPool()) {
+                return true;
             } else if (overdraft == null) {
                 overdraft = this;
-                granted = true;
-            } else {
-                smallestWaitingBytes = Math.min(smallestWaitingBytes, bytes);
+                state = ReservationState.OVERDRAFT;
+                return true;
             }
-            return granted;
+            smallestWaitingBytes = Math.min(smallestWaitingBytes, bytes);
+            return false;
         }
 
         /**
@@ -484,8 +588,8 @@ public final class MemoryBudget {
                     return connection.reserve(newBytes, onGranted);
                 }
                 Reservation next = new Reservation(connection, newBytes, onGranted);
-                granted = false;
-                next.granted = true;
+                state = ReservationState.RELEASED;
+                next.state = ReservationState.OVERDRAFT;
                 overdraft = next;
                 enforceLimit();
                 return next;
@@ -494,39 +598,52 @@ public final class MemoryBudget {
 
         /** Reduces a granted reservation to {@code newBytes}, and frees the rest. */
         public void shrink(long newBytes) {
-            synchronized (MemoryBudget.this) {
-                if (!granted || newBytes >= bytes) {
-                    return;
+            if (state == ReservationState.OVERDRAFT) {
+                synchronized (MemoryBudget.this) {
+                    if (overdraft == this && newBytes < bytes) {
+                        bytes = (int) newBytes;
+                        overdraft = null;
+                        tryGrant(); // moves into the pool if it fits there now
+                        grantWaiting(false);
+                    }
                 }
-                long freed = bytes - newBytes;
-                bytes = (int) newBytes;
-                if (overdraft == this) {
-                    overdraft = null;
-                    tryGrant(); // moves into the pool if it fits there now
-                } else {
-                    connection.reserved -= freed;
-                    reservedBytes -= freed;
-                }
-                grantWaiting(false);
+            }
+            if (newBytes < bytes) {
+                returnToPool(newBytes, ReservationState.IN_POOL, false);
             }
         }
 
         /** Idempotent. */
         public void release() {
-            synchronized (MemoryBudget.this) {
-                if (!granted) {
-                    waiting.remove(this);
+            ReservationState now = state;
+            if (now == ReservationState.WAITING || now == ReservationState.OVERDRAFT) {
+                synchronized (MemoryBudget.this) {
+                    if (waiting.remove(this)) {
+                        state = ReservationState.RELEASED;
+                    } else if (overdraft == this) {
+                        state = ReservationState.RELEASED;
+                        overdraft = null;
+                        grantWaiting(connection.closed);
+                    }
+                }
+            }
+            returnToPool(0, ReservationState.RELEASED, connection.closed);
+            enforceLimit();
+        }
+
+        private void returnToPool(long keptBytes, ReservationState next, boolean newestFirst) {
+            synchronized (connection) {
+                if (state != ReservationState.IN_POOL || keptBytes > bytes) {
                     return;
                 }
-                granted = false;
-                if (overdraft == this) {
-                    overdraft = null;
-                } else {
-                    connection.reserved -= bytes;
-                    reservedBytes -= bytes;
-                }
-                grantWaiting(connection.closed);
-                enforceLimit();
+                connection.reserved -= bytes - keptBytes;
+                reservedBytes.addAndGet(keptBytes - bytes);
+                bytes = (int) keptBytes;
+                state = next;
+            }
+            // A request waits only if it found the pool full during an overdraft, so none can miss these bytes.
+            if (overdraft != null) {
+                grantWaiting(newestFirst);
             }
         }
     }

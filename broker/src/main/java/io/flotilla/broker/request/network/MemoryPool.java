@@ -3,18 +3,23 @@ package io.flotilla.broker.request.network;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
  * Memory that streams and requests lease before they allocate it. A lease larger than the pool is granted when the pool
- * is empty. Thread-safe; callbacks run under its lock and must only schedule work.
+ * is empty. Thread-safe, and takes its lock only while a lease waits. Callbacks may run under that lock and must only
+ * schedule work.
  */
 public final class MemoryPool {
     private final long capacityBytes;
     private final LongConsumer onUsageChanged;
     private final ArrayDeque<Lease> waiting = new ArrayDeque<>();
     private final Set<Runnable> contentionListeners = new LinkedHashSet<>();
-    private long usedBytes;
+    private final AtomicLong usedBytes = new AtomicLong();
+
+    /** Whether a lease waits. Set before the lease checks for room, so that it cannot miss a release. */
+    private volatile boolean contended;
 
     /**
      * Grants alternate between the oldest lease, so that none starves, and the newest, so that an active stream does
@@ -29,15 +34,24 @@ public final class MemoryPool {
     }
 
     /** @param onGranted runs when the lease is granted, possibly within this call */
-    public synchronized Lease acquire(long bytes, Runnable onGranted) {
+    public Lease acquire(long bytes, Runnable onGranted) {
         Lease lease = new Lease(bytes, onGranted);
+        if (!contended && tryAdd(bytes, /* anySizeIfEmpty= */ true)) {
+            lease.grant();
+        } else {
+            enqueue(lease);
+        }
+        return lease;
+    }
+
+    private synchronized void enqueue(Lease lease) {
         waiting.add(lease);
+        contended = true;
         grantWaiting();
-        if (isContended()) {
+        if (contended) {
             contentionListeners.forEach(Runnable::run);
             contentionListeners.clear();
         }
-        return lease;
     }
 
     /** An empty lease, to be grown with {@link Lease#tryResize}. */
@@ -47,8 +61,8 @@ public final class MemoryPool {
         return lease;
     }
 
-    public synchronized boolean isContended() {
-        return !waiting.isEmpty();
+    public boolean isContended() {
+        return contended;
     }
 
     /** Returns whether a lease is waiting. If none is, runs the listener once when that changes. */
@@ -63,23 +77,32 @@ public final class MemoryPool {
         contentionListeners.remove(listener);
     }
 
-    private void grantWaiting() {
-        while (!waiting.isEmpty()) {
-            long bytes = (newestNext ? waiting.getLast() : waiting.getFirst()).bytes;
-            if (usedBytes > 0 && usedBytes + bytes > capacityBytes) {
-                return;
-            }
+    private synchronized void grantWaiting() {
+        while (!waiting.isEmpty()
+                && tryAdd((newestNext ? waiting.getLast() : waiting.getFirst()).bytes, /* anySizeIfEmpty= */ true)) {
             Lease next = newestNext ? waiting.removeLast() : waiting.removeFirst();
             newestNext = !newestNext;
-            add(bytes);
-            next.granted = true;
-            next.onGranted.run();
+            next.grant();
+        }
+        contended = !waiting.isEmpty();
+    }
+
+    private synchronized void cancel(Lease lease) {
+        if (waiting.remove(lease)) {
+            grantWaiting();
         }
     }
 
-    private void add(long delta) {
-        usedBytes += delta;
+    private boolean tryAdd(long delta, boolean anySizeIfEmpty) {
+        long used;
+        do {
+            used = usedBytes.get();
+            if (delta >= 0 && used + delta > capacityBytes && !(anySizeIfEmpty && used == 0)) {
+                return false;
+            }
+        } while (!usedBytes.compareAndSet(used, used + delta));
         onUsageChanged.accept(delta);
+        return true;
     }
 
     /** Memory reserved by one stream or request, which must release it even if it was never granted. */
@@ -93,6 +116,11 @@ public final class MemoryPool {
             this.onGranted = onGranted;
         }
 
+        private void grant() {
+            granted = true;
+            onGranted.run();
+        }
+
         public boolean isGranted() {
             return granted;
         }
@@ -103,25 +131,25 @@ public final class MemoryPool {
 
         /** Resizes a granted lease unless the pool has no room. Shrinking always succeeds. */
         public boolean tryResize(long newBytes) {
-            synchronized (MemoryPool.this) {
-                if (newBytes > bytes && usedBytes + newBytes - bytes > capacityBytes) {
+            synchronized (this) {
+                if (newBytes != bytes && !tryAdd(newBytes - bytes, /* anySizeIfEmpty= */ false)) {
                     return false;
                 }
-                add(newBytes - bytes);
                 bytes = newBytes;
-                grantWaiting();
-                return true;
             }
+            if (contended) {
+                grantWaiting();
+            }
+            return true;
         }
 
         /** Idempotent. */
         public void release() {
-            synchronized (MemoryPool.this) {
-                if (granted) {
-                    tryResize(0);
-                } else if (waiting.remove(this)) {
-                    grantWaiting();
-                }
+            if (!granted) {
+                cancel(this);
+            }
+            if (granted) { // also if the grant came before the cancellation
+                tryResize(0);
             }
         }
     }

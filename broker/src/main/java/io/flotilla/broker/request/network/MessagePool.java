@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,16 +28,20 @@ public final class MessagePool {
     private final int slabBytes;
     private final int slabsMax;
 
-    /** Guarded by this, like the slabs' counters. Most recently used first. */
+    /** Guarded by this, which is locked only to change slabs. Most recently used first. */
     private final ArrayDeque<Slab> free = new ArrayDeque<>();
 
-    private @Nullable Slab current;
+    private volatile @Nullable Slab current;
     private int slabs;
 
     private static final class Slab {
+        /** Set while the slab is not the current one. */
+        static final long SEALED = Long.MIN_VALUE;
+
         final ByteBuffer memory;
-        int usedBytes;
-        int leases;
+
+        /** SEALED, then 31 bits of used bytes, then 32 bits of open leases. */
+        final AtomicLong state = new AtomicLong();
 
         Slab(int bytes) {
             memory = ByteBuffer.allocateDirect(bytes);
@@ -68,7 +73,7 @@ public final class MessagePool {
         /** Returns another lease on the same bytes. This one must still be open. */
         public Lease share() {
             if (slab != null) {
-                retain(slab);
+                slab.state.incrementAndGet();
             }
             return new Lease(bytes, slab);
         }
@@ -136,22 +141,39 @@ public final class MessagePool {
         }
     }
 
-    private synchronized @Nullable Lease allocatePooled(int bytes) {
+    private @Nullable Lease allocatePooled(int bytes) {
         if (bytes == 0 || bytes > slabBytes / 2) {
             return null;
         }
-        Slab slab = current;
-        if (slab == null || slabBytes - slab.usedBytes < bytes) {
-            slab = free.isEmpty() ? newSlab() : free.pop();
-            if (slab == null) {
-                return null;
+        while (true) {
+            Slab slab = current;
+            long state = slab == null ? Slab.SEALED : slab.state.get();
+            int usedBytes = (int) (state >> 32);
+            if (slab == null || (state & Slab.SEALED) != 0 || slabBytes - usedBytes < bytes) {
+                if (!replace(slab)) {
+                    return null;
+                }
+            } else if (slab.state.compareAndSet(state, state + ((long) bytes << 32) + 1)) {
+                return new Lease(slab.memory.slice(usedBytes, bytes), slab);
             }
-            current = slab;
         }
-        Lease lease = new Lease(slab.memory.slice(slab.usedBytes, bytes), slab);
-        slab.usedBytes += bytes;
-        slab.leases++;
-        return lease;
+    }
+
+    /** Returns false if the slab stays current because there is no other. */
+    private synchronized boolean replace(@Nullable Slab full) {
+        if (current != full) {
+            return true;
+        }
+        Slab next = free.isEmpty() ? newSlab() : free.pop();
+        if (next == null) {
+            return false;
+        }
+        next.state.set(0);
+        current = next;
+        if (full != null && full.state.updateAndGet(state -> state | Slab.SEALED) == Slab.SEALED) {
+            free.push(full);
+        }
+        return true;
     }
 
     private @Nullable Slab newSlab() {
@@ -167,14 +189,9 @@ public final class MessagePool {
         }
     }
 
-    private synchronized void retain(Slab slab) {
-        slab.leases++;
-    }
-
-    private synchronized void release(Slab slab) {
-        if (--slab.leases == 0) {
-            slab.usedBytes = 0;
-            if (slab != current) {
+    private void release(Slab slab) {
+        if (slab.state.updateAndGet(state -> (int) state == 1 ? state & Slab.SEALED : state - 1) == Slab.SEALED) {
+            synchronized (this) {
                 free.push(slab);
             }
         }
