@@ -15,6 +15,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
+import io.flotilla.server.config.ThreadsConfig;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
@@ -58,15 +59,11 @@ public record BrokerPorts(
         MessagePool fetched,
         UnaryOperator<ReplicaRequestSender> requestInterceptor,
         UnaryOperator<PartitionListener> eventInterceptor) {
-    private static final int READERS = 4;
-    private static final int VALIDATORS = Math.min(4, Runtime.getRuntime().availableProcessors());
-    /** More than one, so that creating a topic's logs does not wait for the deletion of another topic's. */
-    private static final int LOG_FILE_THREADS = 2;
-
     private static final int SLAB_BYTES = 4 << 20;
-    private static final int SLABS_MAX = 16;
+    private static final int SLABS_MIN = 16;
 
-    static BrokerPorts real(Clock clock, NodeThreads threads, Function<Endpoint, ManagedChannel> channels) {
+    static BrokerPorts real(
+            Clock clock, NodeThreads threads, ThreadsConfig sizes, Function<Endpoint, ManagedChannel> channels) {
         return new BrokerPorts(
                 clock,
                 new IncarnationId(UUID.randomUUID()),
@@ -76,35 +73,38 @@ public record BrokerPorts(
                 new ScheduledControlLoop(threads.single("broker-control")),
                 new ScheduledControlLoop(threads.single("metadata")),
                 new ScheduledControlLoop(threads.single("partition-lookup")),
-                IntStream.range(0, Runtime.getRuntime().availableProcessors())
+                IntStream.range(0, sizes.io())
                         .<ControlLoop>mapToObj(i -> new ScheduledControlLoop(threads.single("gateway-" + i)))
                         .toList(),
-                publishLoops(threads),
+                publishLoops(threads, sizes),
                 new LogReaders(
-                        threads.fixed("log-reader", READERS), threads.pool("log-io"), clock, LogReaders.CACHE_BYTES),
-                threads.fixed("log-files", LOG_FILE_THREADS),
+                        threads.fixed("log-reader", sizes.readers()),
+                        threads.pool("log-io"),
+                        clock,
+                        LogReaders.CACHE_BYTES),
+                threads.fixed("log-files", sizes.background()),
                 new Validators(
-                        threads.fixed("validator", VALIDATORS),
+                        threads.fixed("validator", sizes.decompressors()),
                         threads.fixed("large-validator", 1),
                         new Compressors(
-                                threads.onDemand("compressor", 2 * VALIDATORS),
-                                VALIDATORS,
+                                threads.onDemand("compressor", 2 * sizes.decompressors()),
+                                sizes.decompressors(),
                                 Runtime.getRuntime().maxMemory() / 16)),
-                messagePool(NetworkConfig.jvmMemoryBytes() / 16),
-                messagePool(NetworkConfig.jvmMemoryBytes() / 32),
+                messagePool(sizes, NetworkConfig.jvmMemoryBytes() / 16),
+                messagePool(sizes, NetworkConfig.jvmMemoryBytes() / 32),
                 UnaryOperator.identity(),
                 UnaryOperator.identity());
     }
 
-    private static List<ControlLoop> publishLoops(NodeThreads threads) {
+    private static List<ControlLoop> publishLoops(NodeThreads threads, ThreadsConfig sizes) {
         var workers = new Workers(threads.logWorkers());
         var timers = new ScheduledControlLoop(threads.single("publish-timer"));
-        return IntStream.range(0, Runtime.getRuntime().availableProcessors())
+        return IntStream.range(0, sizes.io())
                 .<ControlLoop>mapToObj(i -> new WorkerControlLoop(workers, timers))
                 .toList();
     }
 
-    private static MessagePool messagePool(long bytesMax) {
-        return new MessagePool(SLAB_BYTES, (int) Math.min(SLABS_MAX, bytesMax / SLAB_BYTES));
+    private static MessagePool messagePool(ThreadsConfig sizes, long bytesMax) {
+        return new MessagePool(SLAB_BYTES, (int) Math.min(Math.max(SLABS_MIN, 2L * sizes.io()), bytesMax / SLAB_BYTES));
     }
 }

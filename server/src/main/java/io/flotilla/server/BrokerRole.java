@@ -59,7 +59,6 @@ final class BrokerRole implements AutoCloseable {
     private static final long FIRST_RETENTION_MS = 30_000;
     private static final int MOVE_TICK_MS = 50;
     private static final int VOTERS_TICK_MS = 200;
-    private static final int KAFKA_CONVERTERS = Math.min(4, Runtime.getRuntime().availableProcessors());
 
     private final BrokerContext base;
     private final FetchSessionCache fetchSessions;
@@ -87,7 +86,8 @@ final class BrokerRole implements AutoCloseable {
             throws StartupException {
         ClientNetwork.checkFits(config.network());
         return open(
-                new BrokerContext(config, BrokerPorts.real(clock, threads, security::openChannel), security),
+                new BrokerContext(
+                        config, BrokerPorts.real(clock, threads, config.threads(), security::openChannel), security),
                 disks,
                 threads,
                 faultHandler,
@@ -150,9 +150,15 @@ final class BrokerRole implements AutoCloseable {
                 base.config.controller()
                         ? reason -> LOG.warn("Set process.roles=controller and restart this node: {}", reason)
                         : faultHandler::removed);
-        Executor codecs = threads.onDemand("grpc-codec", Runtime.getRuntime().availableProcessors());
+        Executor codecs = threads.onDemand("grpc-codec", config.threads().io());
         this.network = new ClientNetwork(
-                config.network(), base.budget, base.ports.readers(), codecs, base.clock, base.security);
+                config.network(),
+                config.threads().network(),
+                base.budget,
+                base.ports.readers(),
+                codecs,
+                base.clock,
+                base.security);
         for (PartitionLoop loop : broker.partitionLoops()) {
             loop.start(directories.workers(), threads.single("partition-timer"));
         }
@@ -194,7 +200,8 @@ final class BrokerRole implements AutoCloseable {
                 .scheduleWithFixedDelay(health::refresh, 0, GrpcHealth.REFRESH_MS, TimeUnit.MILLISECONDS);
         services.add(health.definition());
         services.addAll(GrpcReflection.definitions());
-        Executor converters = threads.onDemand("kafka-converter", KAFKA_CONVERTERS);
+        Executor converters =
+                threads.onDemand("kafka-converter", base.config.threads().decompressors());
         Map<String, UnaryOperator<NettyServerBuilder>> listeners = new LinkedHashMap<>();
         for (ClientListener listener : base.config.listeners().clients()) {
             listeners.put(

@@ -67,13 +67,13 @@ final class ClientNetwork implements AutoCloseable {
     private final ResponseBuffers responseBuffers;
     private final ConnectionQuotas connections;
     private final EventLoopGroup acceptor = eventLoops("client-acceptor", 1);
-    private final EventLoopGroup workers =
-            eventLoops("client-network", Runtime.getRuntime().availableProcessors());
+    private final EventLoopGroup workers;
 
     private final List<KafkaAcceptor> kafkaAcceptors = new CopyOnWriteArrayList<>();
 
     ClientNetwork(
             NetworkConfig config,
+            int threads,
             MemoryBudget budget,
             LogReaders readers,
             Executor codecs,
@@ -81,6 +81,7 @@ final class ClientNetwork implements AutoCloseable {
             NodeSecurity security) {
         this.security = security;
         this.config = config;
+        this.workers = eventLoops("client-network", threads);
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, codecs, clock);
         this.responseBuffers = new ResponseBuffers(budget.growthBytesMax());
         this.connections = new ConnectionQuotas(config.effectiveConnectionsMax(), config.connectionsPerIpMax(), clock);

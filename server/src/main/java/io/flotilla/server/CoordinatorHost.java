@@ -17,6 +17,7 @@ import io.flotilla.broker.request.api.InternalTopicGrower;
 import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.server.config.ThreadsConfig;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
@@ -34,11 +35,6 @@ import java.util.stream.IntStream;
  * lookups do.
  */
 final class CoordinatorHost implements MetadataListener {
-    /**
-     * For each coordinator. Bounds the operations that run at once, and so their memory and their excess over a quota.
-     */
-    private static final int LOOPS_MAX = 8;
-
     private final BrokerContext base;
     private final List<Hosted<?>> coordinators = new ArrayList<>();
     private final List<PartitionLoop> loops = new ArrayList<>();
@@ -74,7 +70,10 @@ final class CoordinatorHost implements MetadataListener {
                     new InternalTopicCreator(topic, base.forwarder, base.revisions, base.image, environment, size);
             this.topicGrower =
                     new InternalTopicGrower(topic, base.forwarder, base.ports.metadataLoop(), size.replicationFactor());
-            int count = Math.min(base.config.storage().partitionLoops(), Math.min(LOOPS_MAX, topic.partitionsMax()));
+            ThreadsConfig threads = base.config.threads();
+            int count = Math.min(
+                    topic.equals(InternalTopic.OFFSETS) ? threads.groupLoops() : threads.coordinatorLoops(),
+                    topic.partitionsMax());
             this.coordinator = factory.apply(new CoordinatorRuntime.Ports(
                     base.config.nodeId(),
                     IntStream.range(0, count).mapToObj(number -> newLoop()).toList(),

@@ -40,11 +40,6 @@ final class Node implements AutoCloseable {
     /** Threads for status pages. A slow client can occupy one for several seconds. */
     private static final int HTTP_THREADS_MAX = 8;
 
-    /** Kept low: each thread holds one request or response that it is converting, outside the memory budget. */
-    private static final int HTTP_API_THREADS_MAX = 2;
-
-    private static final int AUTHENTICATOR_THREADS_MAX = 2;
-
     private final NodeConfig config;
     private final UnaryOperator<Disk> disks;
     private final StatusPages pages;
@@ -143,7 +138,9 @@ final class Node implements AutoCloseable {
         NodeSecurity security;
         try {
             security = new NodeSecurity(
-                    config.security(), threads.onDemand("authenticator", AUTHENTICATOR_THREADS_MAX), clock);
+                    config.security(),
+                    threads.onDemand("authenticator", config.threads().authenticators()),
+                    clock);
         } catch (IOException | IllegalArgumentException e) {
             throw new StartupException(ErrorMessages.describe(e), e);
         }
@@ -160,7 +157,10 @@ final class Node implements AutoCloseable {
     /** The HTTP listener opens before the roles start, so that monitoring can tell log recovery from a dead process. */
     private HttpApi openHttp(NodeThreads threads, Clock clock, NodeSecurity security) {
         HttpApi api = new HttpApi(
-                config.httpApi(), config.broker(), threads.onDemand("http-api", HTTP_API_THREADS_MAX), clock);
+                config.httpApi(),
+                config.broker(),
+                threads.onDemand("http-api", config.threads().httpApi()),
+                clock);
         Executor pageThreads = threads.onDemand("http", HTTP_THREADS_MAX);
         var stopCheck = new StopCheck(config, clock, security::openChannel, () -> Optional.ofNullable(broker));
         boolean servesApi = config.broker() && config.httpApi().enabled();

@@ -67,7 +67,7 @@ final class ReplicaEngine {
                 base.clock));
         this.throttle =
                 new FollowerThrottle(fetcher, base.image, base.config.nodeId(), base.ports.control(), base.clock);
-        for (int number = 0; number < base.config.storage().partitionLoops(); number++) {
+        for (int number = 0; number < base.config.threads().partitionLoops(); number++) {
             loops.add(new PartitionLoop(LoopSettings.defaults(), base.clock));
         }
         this.replicas = new ReplicaManager(

@@ -64,7 +64,10 @@ class BrokerRoleTest {
                 "log.dirs", directory.toString()));
         NodeConfig config = NodeConfig.of("test", ServerProperties.of("test", properties, Map.of()));
         var security = NodeSecurity.withoutTls(config.security(), new SystemClock());
-        return new BrokerContext(config, BrokerPorts.real(new SystemClock(), threads, security::openChannel), security);
+        return new BrokerContext(
+                config,
+                BrokerPorts.real(new SystemClock(), threads, config.threads(), security::openChannel),
+                security);
     }
 
     private static void awaitEnd(CountDownLatch stuck) {

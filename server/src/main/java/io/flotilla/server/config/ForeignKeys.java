@@ -25,8 +25,8 @@ final class ForeignKeys {
     private static final Map<String, String> IGNORED = Map.of(
             "Flotilla sizes its own threads, queues and socket buffers",
             """
-            background.threads num.io.threads num.network.threads num.replica.fetchers
-            num.replica.alter.log.dirs.threads group.coordinator.threads queued.max.requests queued.max.request.bytes
+            num.replica.fetchers
+            num.replica.alter.log.dirs.threads queued.max.requests queued.max.request.bytes
             socket.listen.backlog.size socket.receive.buffer.bytes socket.send.buffer.bytes
             replica.socket.receive.buffer.bytes offsets.load.buffer.size log.cleaner.io.buffer.size
             log.cleaner.io.buffer.load.factor fetch.purgatory.purge.interval.requests

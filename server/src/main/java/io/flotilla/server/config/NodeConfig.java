@@ -34,6 +34,7 @@ public record NodeConfig(
         Optional<String> rack,
         Listeners listeners,
         NetworkConfig network,
+        ThreadsConfig threads,
         KafkaConfig kafka,
         HttpApiConfig httpApi,
         SecurityConfig security,
@@ -115,7 +116,6 @@ public record NodeConfig(
             List<Path> logDirs,
             LogDefaults logs,
             LogMemory memory,
-            int partitionLoops,
             int recoveryThreads,
             long freeBytesMin,
             int openFilesMax,
@@ -216,6 +216,7 @@ public record NodeConfig(
                 rack.isBlank() ? Optional.empty() : Optional.of(rack),
                 listeners,
                 NetworkConfig.of(properties),
+                ThreadsConfig.of(properties),
                 KafkaConfig.of(properties),
                 HttpApiConfig.of(properties, listeners),
                 security,
@@ -269,7 +270,6 @@ public record NodeConfig(
                 logDirs,
                 LogDefaults.of(properties),
                 LogMemory.of(properties),
-                loops(properties),
                 properties.number(ServerKey.NUM_RECOVERY_THREADS_PER_DATA_DIR),
                 properties.longNumber(ServerKey.LOG_FREE_BYTES_MIN),
                 properties.number(ServerKey.LOG_OPEN_FILES_MAX),
@@ -383,11 +383,6 @@ public record NodeConfig(
                         "min.insync.replicas", properties.text(ServerKey.MIN_INSYNC_REPLICAS),
                         "max.message.bytes", properties.text(ServerKey.MESSAGE_MAX_BYTES),
                         "unclean.leader.election.enable", properties.text(ServerKey.UNCLEAN_LEADER_ELECTION_ENABLE)));
-    }
-
-    private static int loops(ServerProperties properties) {
-        int loops = properties.number(ServerKey.NUM_PARTITION_LOOPS);
-        return loops > 0 ? loops : Runtime.getRuntime().availableProcessors();
     }
 
     private static List<String> list(ServerProperties properties, ServerKey key) {

@@ -48,6 +48,10 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.PRODUCER_STATE_MAX_BYTES,
             ServerKey.PRODUCER_STATE_MIN_IDLE_MS,
             ServerKey.NUM_PARTITION_LOOPS,
+            ServerKey.NUM_NETWORK_THREADS,
+            ServerKey.NUM_IO_THREADS,
+            ServerKey.BACKGROUND_THREADS,
+            ServerKey.GROUP_COORDINATOR_THREADS,
             ServerKey.NUM_RECOVERY_THREADS_PER_DATA_DIR,
             ServerKey.REPLICA_LAG_TIME_MAX_MS,
             ServerKey.REPLICA_SELECTOR_CLASS,
@@ -132,6 +136,10 @@ record Roles(boolean broker, boolean controller) {
                 .values();
         if (Set.copyOf(voters).size() < voters.size()) {
             remarks.add("controller.quorum.voters lists one host:port for two voters; only one of them can bind it");
+        }
+        if (broker) {
+            remarks.addAll(
+                    ThreadsConfig.remarks(properties, Runtime.getRuntime().availableProcessors()));
         }
         return remarks;
     }

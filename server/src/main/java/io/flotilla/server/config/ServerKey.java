@@ -405,7 +405,28 @@ public enum ServerKey {
             "num.partition.loops",
             "0",
             ValueCheck.between(0, 1024),
-            "number of partition event loops, and of each coordinator's (at most 8); 0 means one per core"),
+            "number of partition event loops, and of each coordinator's as far as the heap allows;"
+                    + " 0 means num.io.threads"),
+    NUM_NETWORK_THREADS(
+            "num.network.threads",
+            "",
+            ValueCheck.between(1, 1024),
+            "threads that serve the connections of all client listeners; defaults to one per core"),
+    NUM_IO_THREADS(
+            "num.io.threads",
+            "",
+            ValueCheck.between(1, 1024),
+            "threads of each pool that validates, appends, reads or converts records; defaults to one per core"),
+    BACKGROUND_THREADS(
+            "background.threads",
+            "",
+            ValueCheck.between(1, 1024),
+            "threads that create and delete logs; defaults to one per four cores, and at least 2"),
+    GROUP_COORDINATOR_THREADS(
+            "group.coordinator.threads",
+            "",
+            ValueCheck.between(1, 1024),
+            "threads of the group coordinator; the default follows num.partition.loops"),
     NUM_RECOVERY_THREADS_PER_DATA_DIR(
             "num.recovery.threads.per.data.dir",
             "4",

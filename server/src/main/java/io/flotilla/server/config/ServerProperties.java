@@ -27,8 +27,13 @@ public final class ServerProperties {
     private static final String BROKER_ID = "broker.id";
 
     /** Version 0.3.0 ignored these keys, so an invalid value must not stop an upgraded node. */
-    private static final Set<ServerKey> FORMERLY_IGNORED =
-            EnumSet.of(ServerKey.COMPRESSION_TYPE, ServerKey.FETCH_MAX_BYTES);
+    private static final Set<ServerKey> FORMERLY_IGNORED = EnumSet.of(
+            ServerKey.COMPRESSION_TYPE,
+            ServerKey.NUM_NETWORK_THREADS,
+            ServerKey.NUM_IO_THREADS,
+            ServerKey.BACKGROUND_THREADS,
+            ServerKey.GROUP_COORDINATOR_THREADS,
+            ServerKey.FETCH_MAX_BYTES);
 
     private final Map<ServerKey, String> values = new EnumMap<>(ServerKey.class);
     /** Where each key was set (a line, the command line or a variable), as a prefix for messages. */

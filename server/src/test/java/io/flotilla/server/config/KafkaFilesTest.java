@@ -60,7 +60,9 @@ class KafkaFilesTest {
         assertThat(config.quorum().voters()).containsExactly(Map.entry(1, new Endpoint("localhost", 10093)));
         assertThat(config.listeners().bound("PLAINTEXT")).isEqualTo(new Endpoint("0.0.0.0", 9092));
         assertThat(config.listeners().advertised()).containsEntry("INTERNAL", new Endpoint("localhost", 9093));
-        assertThat(config.remarks()).anyMatch(remark -> remark.contains("line 10: num.io.threads has no effect"));
+        assertThat(config.remarks())
+                .anyMatch(remark -> remark.contains("line 13: socket.request.max.bytes has no effect"));
+        assertThat(config.threads().io()).isEqualTo(8);
     }
 
     @Test

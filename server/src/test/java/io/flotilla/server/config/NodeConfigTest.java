@@ -121,8 +121,15 @@ class NodeConfigTest {
 
     @Test
     void anInvalidValueCausesNoFollowOnErrors() {
+        List<ServerKey> formerlyIgnored = List.of(
+                ServerKey.COMPRESSION_TYPE,
+                ServerKey.FETCH_MAX_BYTES,
+                ServerKey.NUM_NETWORK_THREADS,
+                ServerKey.NUM_IO_THREADS,
+                ServerKey.BACKGROUND_THREADS,
+                ServerKey.GROUP_COORDINATOR_THREADS);
         for (ServerKey key : ServerKey.values()) {
-            if (key == ServerKey.COMPRESSION_TYPE || key == ServerKey.FETCH_MAX_BYTES) { // only a warning
+            if (formerlyIgnored.contains(key)) { // only a warning
                 assertThat(problems(Map.of(key.key(), "x\0y", "message.max.bytes", "0")))
                         .singleElement()
                         .asString()

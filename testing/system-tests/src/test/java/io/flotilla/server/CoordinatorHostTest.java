@@ -67,7 +67,8 @@ class CoordinatorHostTest {
         TestBroker(NodeConfig config) throws StartupException {
             var clock = new SystemClock();
             var security = NodeSecurity.withoutTls(config.security(), clock);
-            base = new BrokerContext(config, BrokerPorts.real(clock, threads, security::openChannel), security);
+            base = new BrokerContext(
+                    config, BrokerPorts.real(clock, threads, config.threads(), security::openChannel), security);
 
             // The registration.
             counters = base.coordinators.register(

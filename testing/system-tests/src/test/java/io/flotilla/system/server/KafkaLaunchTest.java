@@ -24,6 +24,7 @@ class KafkaLaunchTest {
                 inter.broker.listener.name=PLAINTEXT
                 controller.listener.names=CONTROLLER
                 num.io.threads=8
+                queued.max.requests=500
                 delete.topic.enable=false
                 node.id=1
                 log.dirs=data-1
@@ -62,7 +63,7 @@ class KafkaLaunchTest {
         }
         flotilla(3, "server status server.properties");
         assertThat(Files.readString(folder.resolve("logs/server-1.log")))
-                .contains("of cluster " + id, "num.io.threads has no effect", "node 1 stopped");
+                .contains("of cluster " + id, "queued.max.requests has no effect", "node 1 stopped");
     }
 
     private String flotilla(int code, String arguments) throws Exception {
