@@ -8,29 +8,32 @@ import io.flotilla.broker.replication.replica.ReplicaChange.BecomeLeader;
 import io.flotilla.broker.replication.replica.ReplicaChange.Remove;
 import io.flotilla.broker.replication.replica.ReplicaChange.Role;
 import io.flotilla.broker.replication.replica.ReplicaChange.Update;
-import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
-import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicSettings;
 import io.flotilla.model.record.CodecLevel;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
-import java.util.NavigableSet;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 
 /**
  * Computes the changes to one broker incarnation's replicas between two metadata images. Stateless.
@@ -47,37 +50,25 @@ public final class ReplicaChanges {
         this.incarnation = incarnation;
     }
 
-    /** Returns the changes ordered by partition id. A partition's removal precedes its new role. */
-    public List<ReplicaChange> of(MetadataChange change) {
+    /**
+     * Returns the changes ordered by partition id. A partition's removal precedes its new role. Only a snapshot costs
+     * time for the partitions of other brokers.
+     *
+     * @param replicas this broker's replicas in the image before the change
+     */
+    public List<ReplicaChange> of(MetadataChange change, NavigableMap<PartitionId, Role> replicas) {
         List<ReplicaChange> changes = new ArrayList<>();
-        boolean everyTopic =
-                brokersChanged(change.before().brokers(), change.after().brokers())
-                        || change.before().featureLevel() != change.after().featureLevel();
-        for (TopicId id : affectedTopics(change, everyTopic)) {
-            Optional<TopicImage> before = change.before().topics().withId(id);
-            Optional<TopicImage> after = change.after().topics().withId(id);
-            diffTopic(side(change.before(), before), side(change.after(), after), everyTopic, changes, change);
-        }
+        affected(change, replicas).forEach((id, numbers) -> {
+            TopicSnapshot before =
+                    side(change.before(), change.before().topics().withId(id));
+            TopicSnapshot after = side(change.after(), change.after().topics().withId(id));
+            numbers.stream().forEach(number -> diffPartition(before, after, number, change.beginsHistory(), changes));
+        });
         return changes;
     }
 
     private TopicSnapshot side(MetadataImage image, Optional<TopicImage> topic) {
         return new TopicSnapshot(image, isRegistered(image), topic);
-    }
-
-    private void diffTopic(
-            TopicSnapshot before,
-            TopicSnapshot after,
-            boolean everyPartition,
-            List<ReplicaChange> changes,
-            MetadataChange change) {
-        boolean sameSettings = before.settings.equals(after.settings) && before.compression.equals(after.compression);
-        int count = Math.max(before.partitions(), after.partitions());
-        for (int number = 0; number < count; number++) {
-            if (everyPartition || !sameSettings || !before.state(number).equals(after.state(number))) {
-                diffPartition(before, after, number, change.beginsHistory(), changes);
-            }
-        }
     }
 
     /** A topic in one of the two images. Caches what its partitions share, since there may be thousands. */
@@ -95,14 +86,6 @@ public final class ReplicaChanges {
             this.settings = topic.map(TopicImage::settings);
             this.compression = topic.flatMap(known -> known.compression(image.featureLevel()));
         }
-
-        int partitions() {
-            return topic.map(known -> known.partitions().size()).orElse(0);
-        }
-
-        Optional<PartitionState> state(int number) {
-            return topic.flatMap(known -> known.partition(number));
-        }
     }
 
     /** Whether this incarnation is the one registered in the image. */
@@ -113,43 +96,61 @@ public final class ReplicaChanges {
                 .isPresent();
     }
 
-    /** Topics whose partitions may have changed. */
-    private static NavigableSet<TopicId> affectedTopics(MetadataChange change, boolean everyTopic) {
-        NavigableSet<TopicId> ids = new TreeSet<>();
-        if (everyTopic || change.changesTopicDefaults() || change.delta().isEmpty()) {
-            ids.addAll(change.before().topics().byId().keySet());
-            ids.addAll(change.after().topics().byId().keySet());
-        } else {
-            change.delta().map(MetadataDelta::records).stream()
-                    .flatMap(List::stream)
-                    .flatMap(ReplicaChanges::topic)
-                    .forEach(ids::add);
+    /** The partitions, by topic, that this broker has or gets and that may have changed. */
+    private Map<TopicId, BitSet> affected(MetadataChange change, NavigableMap<PartitionId, Role> replicas) {
+        Map<TopicId, BitSet> affected = new TreeMap<>();
+        Consumer<PartitionId> add = id ->
+                affected.computeIfAbsent(id.topic(), topic -> new BitSet()).set(id.partition());
+        Set<Integer> brokers =
+                changedBrokers(change.before().brokers(), change.after().brokers());
+        if (change.delta().isEmpty()
+                || change.changesTopicDefaults()
+                || change.before().featureLevel() != change.after().featureLevel()) {
+            replicas.keySet().forEach(add);
+        } else if (!brokers.isEmpty()) {
+            replicas.forEach((id, role) -> {
+                if (!Collections.disjoint(brokers, role.partition().state().replicaIds())) {
+                    add.accept(id);
+                }
+            });
         }
-        return ids;
+        Consumer<MetadataRecord> visit = record -> {
+            if (record instanceof PartitionSet set) {
+                var id = new PartitionId(set.topic(), set.partition());
+                if (set.state().replica(brokerId).isPresent() || replicas.containsKey(id)) {
+                    add.accept(id);
+                }
+            } else if (record instanceof TopicRemoved removed) {
+                ofTopic(replicas, removed.id()).forEach(add);
+            } else if (record instanceof TopicConfigSet set) {
+                ofTopic(replicas, set.topic()).forEach(add);
+            }
+        };
+        change.delta()
+                .ifPresentOrElse(
+                        delta -> delta.records().forEach(visit), () -> Snapshot.records(change.after(), visit));
+        return affected;
     }
 
-    private static Stream<TopicId> topic(MetadataRecord record) {
-        if (record instanceof PartitionSet set) {
-            return Stream.of(set.topic());
-        } else if (record instanceof TopicCreated created) {
-            return Stream.of(created.id());
-        } else if (record instanceof TopicRemoved removed) {
-            return Stream.of(removed.id());
-        } else if (record instanceof TopicConfigSet set) {
-            return Stream.of(set.topic());
-        }
-        return Stream.empty();
+    private static Set<PartitionId> ofTopic(NavigableMap<PartitionId, Role> replicas, TopicId topic) {
+        return replicas.subMap(new PartitionId(topic, 0), new PartitionId(topic, Integer.MAX_VALUE))
+                .keySet();
     }
 
-    /** Whether a broker was added, removed or restarted, which may change any partition's leader address. */
-    private static boolean brokersChanged(BrokersImage before, BrokersImage after) {
-        return before.byId().size() != after.byId().size()
-                || after.all().stream()
-                        .anyMatch(broker -> before.broker(broker.brokerId())
-                                .filter(old -> old.epoch() == broker.epoch()
-                                        && old.incarnation().equals(broker.incarnation())
-                                        && old.listeners().equals(broker.listeners()))
-                                .isEmpty());
+    /** The brokers that were added, removed or restarted. Their partitions hold their epochs and addresses. */
+    private static Set<Integer> changedBrokers(BrokersImage before, BrokersImage after) {
+        Set<Integer> changed = new TreeSet<>();
+        if (!before.equals(after)) {
+            changed.addAll(before.byId().keySet());
+            changed.addAll(after.byId().keySet());
+            after.all()
+                    .forEach(broker -> before.broker(broker.brokerId())
+                            .filter(old -> old.epoch() == broker.epoch()
+                                    && old.incarnation().equals(broker.incarnation())
+                                    && old.listeners().equals(broker.listeners()))
+                            .ifPresent(same -> changed.remove(same.brokerId())));
+        }
+        return changed;
     }
 
     /** The partition, if this broker has a replica of it. */

@@ -26,10 +26,10 @@ import io.flotilla.model.image.MetadataImage;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
@@ -38,6 +38,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +58,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
     private final Context context;
     private final ReplicaChanges changes;
     /** The target role of each assigned replica. */
-    private final Map<PartitionId, Role> roles = new TreeMap<>();
+    private final NavigableMap<PartitionId, Role> roles = new TreeMap<>();
     /** Replicas whose log is being created, deleted or replaced, with the operations queued next. Role changes wait. */
     private final Map<PartitionId, Queue<Runnable>> pendingLogOps = new TreeMap<>();
 
@@ -161,7 +162,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
                             change.after().revision(), change.after().nextProducerId()));
         }
         Set<PartitionId> changed = new LinkedHashSet<>();
-        for (ReplicaChange localChange : changes.of(change)) {
+        for (ReplicaChange localChange : changes.of(change, roles)) {
             changed.add(localChange.id());
             updateTargetRole(localChange);
         }
@@ -389,7 +390,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
     }
 
     private void completeDrains() {
-        if (!drains.isEmpty() && transferableLeaderships().isEmpty()) {
+        if (!drains.isEmpty() && transferableLeaderships().findAny().isEmpty()) {
             CompletionStage<Void> acknowledged = drainRemainingLeaders();
             drains.forEach(drained -> acknowledged.thenRun(() -> drained.complete(null)));
             drains.clear();
@@ -412,12 +413,11 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new));
     }
 
-    private Collection<PartitionId> transferableLeaderships() {
+    private Stream<PartitionId> transferableLeaderships() {
         return roles.values().stream()
                 .filter(role -> role instanceof BecomeLeader lead
                         && lead.partition().state().isr().size() > 1)
-                .map(ReplicaChange::id)
-                .toList();
+                .map(ReplicaChange::id);
     }
 
     /** Stops all replicas permanently. Completes when their logs are no longer in use. */

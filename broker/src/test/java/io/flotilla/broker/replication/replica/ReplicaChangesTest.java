@@ -17,6 +17,7 @@ import io.flotilla.broker.replication.replica.ReplicaChange.AwaitLeader;
 import io.flotilla.broker.replication.replica.ReplicaChange.BecomeFollower;
 import io.flotilla.broker.replication.replica.ReplicaChange.BecomeLeader;
 import io.flotilla.broker.replication.replica.ReplicaChange.Remove;
+import io.flotilla.broker.replication.replica.ReplicaChange.Role;
 import io.flotilla.broker.replication.replica.ReplicaChange.Update;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
@@ -34,7 +35,9 @@ import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.CodecLevel;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -48,11 +51,11 @@ class ReplicaChangesTest {
     void aNewTopicGivesTheLeaderAndItsFollowersTheirRoles() {
         MetadataChange created = change(threeBrokers(), orders(led(1, 0, 0), led(2, 0, 0)));
 
-        assertThat(broker1.of(created))
+        assertThat(changes(broker1, created))
                 .containsExactly(
                         new BecomeLeader(local(0, led(1, 0, 0))),
                         new BecomeFollower(local(1, led(2, 0, 0)), leader(2, 2)));
-        assertThat(broker2.of(created))
+        assertThat(changes(broker2, created))
                 .containsExactly(
                         new BecomeFollower(local(0, led(1, 0, 0)), leader(1, 1)),
                         new BecomeLeader(local(1, led(2, 0, 0))));
@@ -63,7 +66,7 @@ class ReplicaChangesTest {
         MetadataImage after =
                 change(threeBrokers(), orders(led(1, 0, 0), led(2, 0, 0))).after();
 
-        assertThat(broker1.of(new MetadataChange(MetadataImage.EMPTY, after, Optional.empty())))
+        assertThat(changes(broker1, new MetadataChange(MetadataImage.EMPTY, after, Optional.empty())))
                 .containsExactly(
                         new BecomeLeader(local(0, led(1, 0, 0))),
                         new BecomeFollower(local(1, led(2, 0, 0)), leader(2, 2)));
@@ -73,12 +76,14 @@ class ReplicaChangesTest {
     void newLeaderEpochChangesTheRoleAndANewPartitionEpochOnlyUpdates() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
-        assertThat(broker2.of(change(before, set(led(3, 6, 10)))))
+        assertThat(changes(broker2, change(before, set(led(3, 6, 10)))))
                 .containsExactly(new BecomeFollower(local(0, led(3, 6, 10)), leader(3, 3)));
-        assertThat(broker2.of(change(before, set(led(2, 6, 10)))))
+        assertThat(changes(broker2, change(before, set(led(2, 6, 10)))))
                 .containsExactly(new BecomeLeader(local(0, led(2, 6, 10))));
-        assertThat(broker2.of(change(before, set(led(1, 5, 10))))).containsExactly(new Update(local(0, led(1, 5, 10))));
-        assertThat(broker1.of(change(before, set(led(1, 5, 10))))).containsExactly(new Update(local(0, led(1, 5, 10))));
+        assertThat(changes(broker2, change(before, set(led(1, 5, 10)))))
+                .containsExactly(new Update(local(0, led(1, 5, 10))));
+        assertThat(changes(broker1, change(before, set(led(1, 5, 10)))))
+                .containsExactly(new Update(local(0, led(1, 5, 10))));
     }
 
     @Test
@@ -86,8 +91,9 @@ class ReplicaChangesTest {
         MetadataImage before =
                 change(threeBrokers(), orders(led(1, 5, 9), led(2, 3, 4))).after();
 
-        assertThat(broker2.of(change(before, set(led(1, 5, 10))))).containsExactly(new Update(local(0, led(1, 5, 10))));
-        assertThat(broker2.of(change(before, new TopicConfigSet(ORDERS, "retention.ms", Optional.of("7")))))
+        assertThat(changes(broker2, change(before, set(led(1, 5, 10)))))
+                .containsExactly(new Update(local(0, led(1, 5, 10))));
+        assertThat(changes(broker2, change(before, new TopicConfigSet(ORDERS, "retention.ms", Optional.of("7")))))
                 .hasSize(2);
     }
 
@@ -95,7 +101,7 @@ class ReplicaChangesTest {
     void theLeadersNextEpochIsANewLeadershipEvenForTheSameBroker() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
-        assertThat(broker1.of(change(before, set(led(1, 6, 10)))))
+        assertThat(changes(broker1, change(before, set(led(1, 6, 10)))))
                 .containsExactly(new BecomeLeader(local(0, led(1, 6, 10))));
     }
 
@@ -103,7 +109,7 @@ class ReplicaChangesTest {
     void followerOfARestartedLeaderGetsItsNewBrokerEpoch() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
-        assertThat(broker2.of(change(before, new BrokerSet(broker(1, 40)))))
+        assertThat(changes(broker2, change(before, new BrokerSet(broker(1, 40)))))
                 .containsExactly(new BecomeFollower(withEpochs(led(1, 5, 9), 40L, 2L, 3L), leader(1, 40)));
     }
 
@@ -111,7 +117,7 @@ class ReplicaChangesTest {
     void leaderGetsTheNewBrokerEpochOfARestartedFollower() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
-        assertThat(broker1.of(change(before, new BrokerSet(broker(3, 40)))))
+        assertThat(changes(broker1, change(before, new BrokerSet(broker(3, 40)))))
                 .containsExactly(new Update(withEpochs(led(1, 5, 9), 1L, 2L, 40L)));
     }
 
@@ -119,7 +125,7 @@ class ReplicaChangesTest {
     void fencingABrokerChangesNoRoleByItself() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
-        assertThat(broker2.of(change(before, new BrokerSet(broker(1, 1).withFenced(true)))))
+        assertThat(changes(broker2, change(before, new BrokerSet(broker(1, 1).withFenced(true)))))
                 .isEmpty();
     }
 
@@ -128,7 +134,8 @@ class ReplicaChangesTest {
         MetadataImage before = withOrders(led(1, 5, 9));
         PartitionState leaderless = led(PartitionState.NO_LEADER, 6, 10);
 
-        assertThat(broker2.of(change(before, set(leaderless)))).containsExactly(new AwaitLeader(local(0, leaderless)));
+        assertThat(changes(broker2, change(before, set(leaderless))))
+                .containsExactly(new AwaitLeader(local(0, leaderless)));
     }
 
     @Test
@@ -136,9 +143,9 @@ class ReplicaChangesTest {
         ReplicaChanges secondRun = new ReplicaChanges(1, run(50));
         MetadataImage before = withOrders(led(1, 5, 9));
 
-        assertThat(secondRun.of(new MetadataChange(MetadataImage.EMPTY, before, Optional.empty())))
+        assertThat(changes(secondRun, new MetadataChange(MetadataImage.EMPTY, before, Optional.empty())))
                 .containsExactly(new AwaitLeader(local(0, led(1, 5, 9))));
-        assertThat(secondRun.of(change(before, new BrokerSet(broker(1, 50)), set(led(2, 6, 10)))))
+        assertThat(changes(secondRun, change(before, new BrokerSet(broker(1, 50)), set(led(2, 6, 10)))))
                 .containsExactly(new BecomeFollower(withEpochs(led(2, 6, 10), 50L, 2L, 3L), leader(2, 2)));
     }
 
@@ -146,7 +153,7 @@ class ReplicaChangesTest {
     void incarnationReplacedByANewerRegistrationDoesNotLead() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
-        assertThat(broker1.of(change(before, new BrokerSet(broker(1, 50)), set(led(1, 6, 10)))))
+        assertThat(changes(broker1, change(before, new BrokerSet(broker(1, 50)), set(led(1, 6, 10)))))
                 .containsExactly(new AwaitLeader(withEpochs(led(1, 6, 10), 50L, 2L, 3L)));
     }
 
@@ -154,8 +161,8 @@ class ReplicaChangesTest {
     void deletedTopicIsRemovedByADeltaOrASnapshot() {
         MetadataImage before = withOrders(led(1, 5, 9));
 
-        assertThat(broker1.of(change(before, new TopicRemoved(ORDERS)))).containsExactly(new Remove(ORDERS_0));
-        assertThat(broker1.of(new MetadataChange(before, threeBrokers().withRevision(9), Optional.empty())))
+        assertThat(changes(broker1, change(before, new TopicRemoved(ORDERS)))).containsExactly(new Remove(ORDERS_0));
+        assertThat(changes(broker1, new MetadataChange(before, threeBrokers().withRevision(9), Optional.empty())))
                 .containsExactly(new Remove(ORDERS_0));
     }
 
@@ -164,7 +171,7 @@ class ReplicaChangesTest {
         MetadataImage before = withOrders(led(1, 5, 9));
         MetadataImage recovered = threeBrokers().withCluster("c1", "h2").withRevision(1L << 32);
 
-        assertThat(broker1.of(new MetadataChange(before, recovered, Optional.empty())))
+        assertThat(changes(broker1, new MetadataChange(before, recovered, Optional.empty())))
                 .containsExactly(new Abandon(ORDERS_0));
     }
 
@@ -174,7 +181,7 @@ class ReplicaChangesTest {
         PartitionState readded = replicas(new Replica(1, 4), new Replica(2, 8), new Replica(3, 4));
         MetadataImage after = change(before, set(readded)).after().withCluster("c1", "h2");
 
-        assertThat(broker2.of(new MetadataChange(before, after, Optional.empty())))
+        assertThat(changes(broker2, new MetadataChange(before, after, Optional.empty())))
                 .noneMatch(Remove.class::isInstance);
     }
 
@@ -183,7 +190,7 @@ class ReplicaChangesTest {
         MetadataImage before = withOrders(led(1, 5, 9));
         PartitionState without2 = replicas(new Replica(1, 4), new Replica(3, 4));
 
-        assertThat(broker2.of(change(before, set(without2)))).containsExactly(new Remove(ORDERS_0));
+        assertThat(changes(broker2, change(before, set(without2)))).containsExactly(new Remove(ORDERS_0));
     }
 
     @Test
@@ -192,7 +199,7 @@ class ReplicaChangesTest {
         PartitionState readded = replicas(new Replica(1, 4), new Replica(2, 8), new Replica(3, 4));
         MetadataImage after = change(before, set(readded)).after();
 
-        assertThat(broker2.of(new MetadataChange(before, after, Optional.empty())))
+        assertThat(changes(broker2, new MetadataChange(before, after, Optional.empty())))
                 .containsExactly(new Remove(ORDERS_0), new BecomeFollower(local(0, readded), leader(1, 1)));
     }
 
@@ -201,7 +208,7 @@ class ReplicaChangesTest {
         MetadataImage before = withOrders(led(1, 5, 9));
 
         List<ReplicaChange> changes =
-                broker1.of(change(before, new TopicConfigSet(ORDERS, "min.insync.replicas", Optional.of("1"))));
+                changes(broker1, change(before, new TopicConfigSet(ORDERS, "min.insync.replicas", Optional.of("1"))));
 
         assertThat(changes)
                 .containsExactly(new Update(new LocalPartition(
@@ -218,10 +225,12 @@ class ReplicaChangesTest {
         MetadataImage before = withOrders(led(1, 5, 9));
         TopicId elsewhere = new TopicId(new UUID(1, 2));
 
-        assertThat(broker1.of(change(
-                        before,
-                        new MetadataRecord.TopicCreated("elsewhere", elsewhere),
-                        new PartitionSet(elsewhere, 0, replicasOn(2, new Replica(2, 4), new Replica(3, 4))))))
+        assertThat(changes(
+                        broker1,
+                        change(
+                                before,
+                                new MetadataRecord.TopicCreated("elsewhere", elsewhere),
+                                new PartitionSet(elsewhere, 0, replicasOn(2, new Replica(2, 4), new Replica(3, 4))))))
                 .isEmpty();
     }
 
@@ -231,9 +240,9 @@ class ReplicaChangesTest {
                 withOrders(led(1, 5, 9)),
                 new MetadataRecord.FeatureLevelSet(14),
                 new MetadataRecord.TopicConfigSet(ORDERS, "compression.type", Optional.of("zstd")));
-        assertThat(broker1.of(stored)).isEmpty();
+        assertThat(changes(broker1, stored)).isEmpty();
 
-        assertThat(broker1.of(change(stored.after(), new MetadataRecord.FeatureLevelSet(15))))
+        assertThat(changes(broker1, change(stored.after(), new MetadataRecord.FeatureLevelSet(15))))
                 .map(update -> ((Update) update).partition().bounds().compression())
                 .containsExactly(new CodecLevel(Codec.ZSTD, 3));
     }
@@ -271,5 +280,12 @@ class ReplicaChangesTest {
 
     private static LeaderAddress leader(int id, long epoch) {
         return new LeaderAddress(id, epoch, node(id));
+    }
+
+    private static List<ReplicaChange> changes(ReplicaChanges broker, MetadataChange change) {
+        NavigableMap<PartitionId, Role> replicas = new TreeMap<>();
+        broker.of(new MetadataChange(MetadataImage.EMPTY, change.before(), Optional.empty()), replicas)
+                .forEach(role -> replicas.put(role.id(), (Role) role));
+        return broker.of(change, replicas);
     }
 }

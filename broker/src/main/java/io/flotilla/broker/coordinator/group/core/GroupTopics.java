@@ -25,19 +25,25 @@ import org.jspecify.annotations.Nullable;
 /** The topics and group configs at one metadata revision. Immutable, and shared by a coordinator's partitions. */
 public final class GroupTopics {
     /** Used until the first metadata arrives. */
-    public static final GroupTopics NONE = new GroupTopics(MetadataImage.EMPTY, 0);
+    public static final GroupTopics NONE = new GroupTopics(MetadataImage.EMPTY, 0, List.of());
 
     private final MetadataImage image;
     private final long changes;
 
-    private GroupTopics(MetadataImage image, long changes) {
+    /** The topics that the last change deleted; computed once for all partitions of the coordinator. */
+    private final List<TopicId> deleted;
+
+    private GroupTopics(MetadataImage image, long changes, List<TopicId> deleted) {
+        this.deleted = deleted;
         this.image = image;
         this.changes = changes;
     }
 
     /** The view of the next image. Takes time linear in the number of topics. */
     public GroupTopics next(MetadataImage next) {
-        return new GroupTopics(next, sameTopics(image, next) ? changes : changes + 1);
+        return sameTopics(image, next)
+                ? new GroupTopics(next, changes, deleted)
+                : new GroupTopics(next, changes + 1, missingFrom(next));
     }
 
     /** Whether no topic was created, deleted or given more partitions between this view and an earlier or later one. */
@@ -116,8 +122,12 @@ public final class GroupTopics {
 
     /** The topics that a later view no longer has. */
     List<TopicId> deletedIn(GroupTopics later) {
+        return later.changes == changes + 1 ? later.deleted : missingFrom(later.image);
+    }
+
+    private List<TopicId> missingFrom(MetadataImage later) {
         return image.topics().byId().keySet().stream()
-                .filter(id -> !later.has(id))
+                .filter(id -> !later.topics().byId().containsKey(id))
                 .toList();
     }
 
