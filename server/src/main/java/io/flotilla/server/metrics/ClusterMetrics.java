@@ -51,7 +51,7 @@ public final class ClusterMetrics implements MetricGroup {
     private void readCluster(Readings readings, QuorumStatus quorum) {
         long applied = sources.appliedByAll().getAsLong(); // read first, so that it cannot exceed the revision
         MetadataImage image = sources.image().get();
-        PartitionCounts partitions = PartitionCounts.of(image, any -> true);
+        PartitionCounts partitions = PartitionCounts.ofCluster(image);
         long registered = image.brokers().byId().size();
         long fenced = image.brokers().all().stream()
                 .filter(BrokerRegistration::fenced)

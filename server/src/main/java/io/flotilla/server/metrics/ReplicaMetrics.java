@@ -61,15 +61,17 @@ public final class ReplicaMetrics implements MetricGroup {
         MetadataImage now = image.get();
         readings.gauge(
                 "partition_limit", "Maximum replicas that this broker may be assigned.", now.maxBrokerPartitions());
-        PartitionCounts leading = PartitionCounts.of(now, partition -> partition.leader() == brokerId);
+        int underReplicated = now.topics().loads().of(brokerId).underReplicated();
         readings.gauge(
                 "under_replicated_partitions",
                 "Partitions led by this broker with fewer in-sync replicas than replicas.",
-                leading.underReplicated());
+                underReplicated);
         readings.gauge(
                 "under_min_isr_partition_count",
                 "Partitions led by this broker that reject acks=all because the ISR is too small.",
-                leading.underMinIsr());
+                underReplicated == 0
+                        ? 0
+                        : PartitionCounts.underMinIsr(now, partition -> partition.leader() == brokerId));
         readings.gauge(
                 "broker_metadata_revision", "Revision of the metadata that this broker has applied.", now.revision());
         readings.gauge("request_queue_size", "Tasks queued on the partition event loops.", queued.getAsInt());
