@@ -16,14 +16,14 @@ import java.util.function.BiFunction;
 
 /** Lazily splits records into messages of bounded size, and flags the last one. */
 final class Chunks implements Iterator<FollowResponse> {
-    private final List<MetadataRecord> records;
+    private final Iterator<MetadataRecord> records;
     private final FeedConfig config;
     private final BiFunction<List<io.flotilla.proto.internal.v1.MetadataRecord>, Boolean, FollowResponse> message;
-    private int next;
+
     private boolean done;
 
     private Chunks(
-            List<MetadataRecord> records,
+            Iterator<MetadataRecord> records,
             FeedConfig config,
             BiFunction<List<io.flotilla.proto.internal.v1.MetadataRecord>, Boolean, FollowResponse> message) {
         this.records = records;
@@ -33,7 +33,7 @@ final class Chunks implements Iterator<FollowResponse> {
 
     static Chunks ofDelta(AppliedDelta applied, FeedConfig config) {
         return new Chunks(
-                applied.delta().records(),
+                applied.delta().records().iterator(),
                 config,
                 (part, last) -> FollowResponse.newBuilder()
                         .setDelta(DeltaChunk.newBuilder()
@@ -46,10 +46,8 @@ final class Chunks implements Iterator<FollowResponse> {
     }
 
     static Chunks ofSnapshot(MetadataImage image, FeedConfig config) {
-        List<MetadataRecord> records = new ArrayList<>();
-        Snapshot.records(image, records::add);
         return new Chunks(
-                records,
+                Snapshot.iterator(image),
                 config,
                 (part, last) -> FollowResponse.newBuilder()
                         .setSnapshot(SnapshotChunk.newBuilder()
@@ -72,13 +70,12 @@ final class Chunks implements Iterator<FollowResponse> {
         }
         List<io.flotilla.proto.internal.v1.MetadataRecord> part = new ArrayList<>();
         long bytes = 0;
-        while (next < records.size() && part.size() < config.chunkRecordsMax() && bytes < config.chunkBytesMax()) {
-            io.flotilla.proto.internal.v1.MetadataRecord record = MetadataRecords.toMessage(records.get(next));
+        while (records.hasNext() && part.size() < config.chunkRecordsMax() && bytes < config.chunkBytesMax()) {
+            io.flotilla.proto.internal.v1.MetadataRecord record = MetadataRecords.toMessage(records.next());
             part.add(record);
             bytes += record.getSerializedSize();
-            next++;
         }
-        done = next == records.size();
+        done = !records.hasNext();
         return message.apply(part, done);
     }
 }

@@ -17,11 +17,13 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.SecurityImage;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Converts an image to records. Replaying them on the empty image restores it, except for the revision. */
 public final class Snapshot {
@@ -29,6 +31,23 @@ public final class Snapshot {
 
     /** Hands every record of the image to the sink, in an order that can be replayed. */
     public static void records(MetadataImage image, Consumer<MetadataRecord> sink) {
+        sections(image).forEach(section -> section.accept(sink));
+    }
+
+    /** The same records, of which it holds only one topic's at a time. */
+    public static Iterator<MetadataRecord> iterator(MetadataImage image) {
+        return sections(image).<MetadataRecord>mapMulti(Consumer::accept).iterator();
+    }
+
+    private static Stream<Consumer<Consumer<MetadataRecord>>> sections(MetadataImage image) {
+        Stream<Consumer<Consumer<MetadataRecord>>> topics =
+                image.topics().byName().values().stream().map(topic -> sink -> topic(topic, sink));
+        return Stream.concat(
+                Stream.concat(Stream.of(sink -> beforeTopics(image, sink)), topics),
+                Stream.of(sink -> afterTopics(image, sink)));
+    }
+
+    private static void beforeTopics(MetadataImage image, Consumer<MetadataRecord> sink) {
         if (image.bootstrapped()) {
             sink.accept(new ClusterIdSet(image.clusterId(), image.historyId()));
             sink.accept(new FeatureLevelSet(image.featureLevel()));
@@ -40,9 +59,9 @@ public final class Snapshot {
                 .byBroker()
                 .forEach((broker, configs) -> configs.forEach(
                         (key, value) -> sink.accept(new BrokerConfigSet(broker, key, Optional.of(value)))));
-        for (TopicImage topic : image.topics().byName().values()) {
-            topic(topic, sink);
-        }
+    }
+
+    private static void afterTopics(MetadataImage image, Consumer<MetadataRecord> sink) {
         image.groupConfigs().forEach((group, overrides) -> sink.accept(new GroupConfigsSet(group, overrides)));
         SecurityImage security = image.security();
         security.acls().stream().forEach(acl -> sink.accept(new AclSet(acl, true)));
