@@ -162,7 +162,7 @@ final class ControllerRole implements AutoCloseable {
         var leadership = new LeadershipNotifier(active, feed, () -> staleCheck.mayLead(metadata));
         MetadataRaft member = MetadataRaft.start(
                 raftConfig(config, discovery.quorum()),
-                new ControllerState(metadata),
+                new ControllerState(metadata, threads.latestOnly("metadata-digest")::execute),
                 new RaftRuntime(pool, timer, faultHandler, leadership).withTls(security.raft()),
                 joinGate);
         raft.set(member);

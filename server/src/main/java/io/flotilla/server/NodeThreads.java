@@ -66,6 +66,18 @@ final class NodeThreads implements AutoCloseable {
         return register(executor);
     }
 
+    /** One thread on demand, for optional work. Of the tasks that arrive while it is busy, only the latest runs. */
+    ExecutorService latestOnly(String name) {
+        return register(new ThreadPoolExecutor(
+                0,
+                1,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(1),
+                named(name),
+                new ThreadPoolExecutor.DiscardOldestPolicy()));
+    }
+
     private synchronized <T extends ExecutorService> T register(T executor) {
         executors.push(executor);
         if (closing) {

@@ -13,6 +13,7 @@ import io.flotilla.quorum.log.CapturedState;
 import io.flotilla.quorum.log.ReplicatedCore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -21,6 +22,7 @@ import java.util.function.Supplier;
  */
 public final class ControllerState implements ReplicatedCore {
     private final DeltaListener listener;
+    private final Consumer<Runnable> digests;
     private final ImageComparison comparison = new ImageComparison();
     private MetadataImage image = MetadataImage.EMPTY;
     /** Position of the last applied entry; 0 before the first. */
@@ -28,7 +30,14 @@ public final class ControllerState implements ReplicatedCore {
 
     private long appliedIndex;
 
+    /** Compares digests on the apply thread. */
     public ControllerState(DeltaListener listener) {
+        this(listener, Runnable::run);
+    }
+
+    /** @param digests runs the comparisons of digests, which read the whole image; it may drop some */
+    public ControllerState(DeltaListener listener, Consumer<Runnable> digests) {
+        this.digests = digests;
         this.listener = listener;
     }
 
@@ -54,7 +63,9 @@ public final class ControllerState implements ReplicatedCore {
                     new AppliedDelta(delta, image, parsed.getNowMs(), Causes.of(parsed), accepted.riskyElections()));
         }
         if (parsed.hasCompareImages() && decision instanceof Decision.Accepted) {
-            comparison.difference(parsed.getCompareImages(), term, index).ifPresent(listener::differs);
+            comparison
+                    .against(parsed.getCompareImages(), term, index)
+                    .ifPresent(check -> digests.accept(() -> check.get().ifPresent(listener::differs)));
         }
         return reply(decision);
     }

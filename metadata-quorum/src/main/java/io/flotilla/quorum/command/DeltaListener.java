@@ -23,6 +23,6 @@ public interface DeltaListener {
     /** The whole state was replaced by that of a snapshot, which may be any number of revisions ahead. */
     void loaded(MetadataImage image);
 
-    /** This voter's image differs from the leader's; the message tells operators what to do. */
+    /** This voter's image differs from the leader's; the message tells operators what to do. Any thread. */
     default void differs(String difference) {}
 }

@@ -5,6 +5,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.CompareImagesCommand;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,17 +40,22 @@ final class ImageComparison {
     }
 
     /**
-     * Returns a message for operators if the digests differ; empty if they match or this voter lacks that revision.
+     * Returns the comparison, which any thread may run; empty if this voter lacks that revision. It yields a message
+     * for operators if the digests differ.
      *
      * @param term with {@code index}, the position of the log entry that carries the comparison
      */
-    Optional<String> difference(CompareImagesCommand theirs, long term, long index) {
+    Optional<Supplier<Optional<String>>> against(CompareImagesCommand theirs, long term, long index) {
         MetadataImage ours = retained;
         if (ours == null
                 || ours.revision() != theirs.getRevision()
                 || theirs.getDigestVersion() != ImageDigest.VERSION) {
             return Optional.empty();
         }
+        return Optional.of(() -> difference(ours, theirs, term, index));
+    }
+
+    private static Optional<String> difference(MetadataImage ours, CompareImagesCommand theirs, long term, long index) {
         ByteString digest = ImageDigest.of(ours);
         return digest.equals(theirs.getDigest())
                 ? Optional.empty()

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 record StateSnapshot(MetadataImage image, long term, long index) {
     private static final int VERSION = 1;
+    private static final int REPLAY_BATCH = 1_000;
 
     /** Writes the state; the caller buffers, fsyncs and closes. Thread-safe, since the state is immutable. */
     void writeTo(OutputStream out) throws IOException {
@@ -61,10 +62,15 @@ record StateSnapshot(MetadataImage image, long term, long index) {
                     "the snapshot has version " + header.getVersion() + ", but this release reads version " + VERSION);
         }
         MetadataImage image = MetadataImage.EMPTY;
+        List<io.flotilla.model.delta.MetadataRecord> batch = new ArrayList<>();
         try {
             for (long i = 0; i < header.getRecordCount(); i++) {
                 MetadataRecord record = present(MetadataRecord.parseDelimitedFrom(checked), "record " + i);
-                image = Replay.one(image, MetadataRecords.ofMessage(record));
+                batch.add(MetadataRecords.ofMessage(record));
+                if (batch.size() == REPLAY_BATCH || i == header.getRecordCount() - 1) {
+                    image = Replay.all(image, batch);
+                    batch.clear();
+                }
             }
         } catch (IllegalArgumentException e) {
             throw new IOException(

@@ -40,9 +40,8 @@ final class ElectLeaders {
         if (request.getEveryPartition()) {
             for (TopicImage topic : List.copyOf(draft.image().topics().byName().values())) {
                 for (int number = 0; number < topic.partitions().size(); number++) {
-                    ElectionResult result = elect(draft, topic.name(), number, type);
-                    if (!isNotNeeded(result)) {
-                        response.addResults(result);
+                    if (isNeeded(topic.partitions().get(number), type)) {
+                        response.addResults(elect(draft, topic.name(), number, type));
                     }
                 }
             }
@@ -55,8 +54,9 @@ final class ElectLeaders {
                 response.getResultsCount());
     }
 
-    private static boolean isNotNeeded(ElectionResult result) {
-        return result.getError().getCode() == ErrorCode.ELECTION_NOT_NEEDED.number();
+    private static boolean isNeeded(PartitionState state, ElectionType type) {
+        return !state.hasLeader()
+                || (type == ElectionType.ELECTION_TYPE_PREFERRED && state.leader() != preferred(state));
     }
 
     private static List<Integer> numbers(Draft draft, TopicPartitions named) {

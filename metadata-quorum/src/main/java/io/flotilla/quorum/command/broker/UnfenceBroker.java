@@ -39,6 +39,9 @@ public final class UnfenceBroker {
         }
         Draft draft = new Draft(image);
         draft.add(new BrokerSet(broker.withFenced(false)));
+        if (image.topics().loads().leaderless() == 0) {
+            return draft.accept();
+        }
         draft.changePartitions((settings, state) -> {
             if (state.hasLeader() || !state.replicaIds().contains(id)) {
                 return Optional.empty();
