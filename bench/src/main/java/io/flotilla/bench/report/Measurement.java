@@ -31,10 +31,13 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
     /**
      * Reads a results file written by {@code --output}, and groups its rounds by workload and options, in file order.
      * Skips blank lines and the results of {@code bench.sh machine}.
-     *
-     * @throws IOException if the rounds are from several commits or hosts
      */
     static List<Measurement> read(Path file) throws IOException {
+        return read(file, false);
+    }
+
+    /** @param oneOrigin whether to reject rounds from several commits or hosts */
+    static List<Measurement> read(Path file, boolean oneOrigin) throws IOException {
         ObjectMapper json = new ObjectMapper();
         Map<List<Object>, Measurement> all = new LinkedHashMap<>();
         Set<Origin> origins = new LinkedHashSet<>();
@@ -54,7 +57,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
             if (!workload.matches("[a-z0-9-]+") || !round.path(VALUE).isNumber()) {
                 throw new IOException(invalid);
             }
-            if (origins.add(Origin.of(round)) && origins.size() > 1) {
+            if (oneOrigin && origins.add(Origin.of(round)) && origins.size() > 1) {
                 throw new IOException(file + ", line " + (i + 1) + ": the results mix " + origins
                         + "; use one file per commit and host");
             }

@@ -35,7 +35,8 @@ public final class ReportCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<Measurement> measurements = Measurement.read(file);
+        // A page attributes its figures to one commit and host.
+        List<Measurement> measurements = Measurement.read(file, !pages.isEmpty());
         ResultTable.format(measurements).forEach(spec.commandLine().getOut()::println);
         boolean queues = ResultTable.areQueues(measurements);
         Set<String> missing = new LinkedHashSet<>();

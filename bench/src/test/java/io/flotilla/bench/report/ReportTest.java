@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -81,12 +83,21 @@ class ReportTest {
 
     @ParameterizedTest
     @CsvSource({"b, x", "a, y", "'', ''"})
-    void resultsOfSeveralCommitsOrHostsAreRejected(String commit, String host) throws IOException {
+    void resultsOfSeveralCommitsOrHostsArePrintedButUpdateNoPage(String commit, String host) throws IOException {
         String line = "{'workload':'ack-rf3','value':1,'commit':'%s','host':'%s'}".replace('\'', '"');
         String first = line.formatted("a", "x");
+        Path mixed = Files.write(directory.resolve("mixed.jsonl"), List.of(first, line.formatted(commit, host)));
+        Path page = Files.writeString(directory.resolve("page.md"), "");
+        StringWriter out = new StringWriter();
+        ReportCommand update = CommandLine.populateCommand(new ReportCommand(), mixed.toString(), "--update=" + page);
 
         assertThat(read(first, first)).hasSize(1);
-        assertThatThrownBy(() -> read(first, line.formatted(commit, host)))
+        assertThat(new CommandLine(new ReportCommand())
+                        .setOut(new PrintWriter(out))
+                        .execute(mixed.toString()))
+                .isZero();
+        assertThat(out.toString()).contains("`ack-rf3`");
+        assertThatThrownBy(update::call)
                 .hasMessageContainingAll("line 2", "commit a on host x", "one file per commit and host");
     }
 
