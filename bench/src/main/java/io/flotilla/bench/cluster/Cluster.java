@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -77,6 +78,13 @@ public final class Cluster implements AutoCloseable {
 
     private Path folder(int node) {
         return folder.resolve("node-" + node);
+    }
+
+    /** Adds KEY=VALUE lines to every node's configuration, for its next start. A key's last value applies. */
+    public void configure(List<String> properties) throws IOException {
+        for (int node = 1; node <= size; node++) {
+            Files.write(folder(node).resolve("server.properties"), properties, StandardOpenOption.APPEND);
+        }
     }
 
     public void start() throws IOException {
@@ -231,11 +239,25 @@ public final class Cluster implements AutoCloseable {
         return processes.keySet().stream().map(node -> running(node).pid()).toList();
     }
 
+    /** The process IDs of the nodes that are running, by node. */
+    public Map<Integer, Long> livePids() {
+        Map<Integer, Long> pids = new TreeMap<>();
+        processes.forEach((node, process) -> {
+            if (process.isAlive()) {
+                pids.put(node, process.pid());
+            }
+        });
+        return pids;
+    }
+
+    /** A node's client endpoint. */
+    public String endpoint(int node) {
+        return nodes.client(node, ports);
+    }
+
     /** The client endpoints of all nodes. */
     public String bootstrap() {
-        return IntStream.rangeClosed(1, size)
-                .mapToObj(node -> nodes.client(node, ports))
-                .collect(Collectors.joining(","));
+        return IntStream.rangeClosed(1, size).mapToObj(this::endpoint).collect(Collectors.joining(","));
     }
 
     public Variant variant() {

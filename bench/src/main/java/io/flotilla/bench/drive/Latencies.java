@@ -28,7 +28,7 @@ public final class Latencies {
                 millis(100));
     }
 
-    private double millis(double percentile) {
+    double millis(double percentile) {
         return micros.getValueAtPercentile(percentile) / 1e3;
     }
 }

@@ -21,6 +21,7 @@ import picocli.CommandLine.Option;
  *   <li>{@code partition N ACKS} switches to partition N, and prints {@code sending} after ACKS acknowledgements.
  *   <li>{@code watch} resets the longest gap between acknowledgements.
  *   <li>{@code gaps} prints the longest and the current gap in milliseconds, and the number of failed records.
+ *   <li>{@code latency} prints the median and the maximum in milliseconds, of the records sent since {@code watch}.
  * </ul>
  */
 @Command(name = "steady-load", description = "Produce at a fixed rate and report the gaps between acknowledgements.")
@@ -40,6 +41,7 @@ final class SteadyLoadCommand implements Callable<Integer> {
 
     private final Clock clock = new SystemClock();
     private AckGaps gaps = new AckGaps(clock);
+    private Latencies latencies = new Latencies();
     private int partition;
     private long awaitedAcks = NEVER;
 
@@ -55,7 +57,7 @@ final class SteadyLoadCommand implements Callable<Integer> {
                 while (dueNanos - clock.nanos() > 0) {
                     LockSupport.parkNanos(dueNanos - clock.nanos());
                 }
-                producer.send(partition, payload.value(i), gaps::ended);
+                send(producer, payload.value(i), dueNanos);
                 if (awaitedAcks != NEVER && gaps.acks() >= awaitedAcks) {
                     awaitedAcks = NEVER;
                     System.out.println("sending");
@@ -65,13 +67,22 @@ final class SteadyLoadCommand implements Callable<Integer> {
                     if (command == null) {
                         return 0;
                     }
-                    execute(command.split(" ", -1));
+                    execute(producer, command.split(" ", -1));
                 }
             }
         }
     }
 
-    private void execute(String[] request) {
+    private void send(LoadProducer producer, byte[] value, long dueNanos) {
+        AckGaps gapsAtSend = gaps;
+        Latencies latenciesAtSend = latencies;
+        producer.send(partition, value, failure -> {
+            gapsAtSend.ended(failure);
+            latenciesAtSend.record(clock.nanos() - dueNanos);
+        });
+    }
+
+    private void execute(LoadProducer producer, String[] request) {
         switch (request[0]) {
             case "partition" -> {
                 partition = Integer.parseInt(request[1]);
@@ -80,11 +91,16 @@ final class SteadyLoadCommand implements Callable<Integer> {
             }
             case "watch" -> {
                 gaps.watch();
+                latencies = new Latencies();
                 System.out.println("watch");
             }
             case "gaps" ->
                 System.out.println("gaps " + gaps.longestNanos() / NANOS_PER_MS + " " + gaps.openNanos() / NANOS_PER_MS
                         + " " + gaps.failed());
+            case "latency" -> {
+                producer.flush();
+                System.out.println("latency " + latencies.millis(50) + " " + latencies.millis(100));
+            }
             default -> throw new IllegalArgumentException("unknown request: " + request[0]);
         }
     }

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Formats measurements as a Markdown table: medians, ranges, and Flotilla's medians divided by its peers'. */
-final class ResultTable {
+public final class ResultTable {
     private static final String RABBITMQ = "rabbitmq";
     private static final String NOT_MEASURED = "–";
 
@@ -109,7 +109,7 @@ final class ResultTable {
                 .findFirst();
     }
 
-    static String round(double value) {
+    public static String round(double value) {
         return Double.isNaN(value)
                 ? NOT_MEASURED
                 : Measurement.rounded(value).stripTrailingZeros().toPlainString();

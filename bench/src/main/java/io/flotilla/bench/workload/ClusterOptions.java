@@ -20,7 +20,7 @@ import java.util.Optional;
 import picocli.CommandLine.Option;
 
 /** The options for where clusters run. scripts/bench.sh supplies the directories. */
-final class ClusterOptions {
+public final class ClusterOptions {
     private static final int PORTS_APART = 100;
 
     @Option(
@@ -51,7 +51,7 @@ final class ClusterOptions {
     }
 
     /** Sets the heap of later JVMs, unless --jvm-option does. */
-    void useHeap(int mib) {
+    public void useHeap(int mib) {
         jvmOptions.addAll(0, List.of("-Xms" + mib + "m", "-Xmx" + mib + "m"));
     }
 
@@ -59,11 +59,11 @@ final class ClusterOptions {
      * Disables C2 for later clusters whose nodes have fewer than two cores each, as start-cluster.sh does. Their
      * compilers would take half of the CPU for minutes. --jvm-option takes precedence.
      */
-    void disableC2WhenShortOfCores() {
+    public void disableC2WhenShortOfCores() {
         c2NeedsCores = true;
     }
 
-    Path work() {
+    public Path work() {
         return work;
     }
 
@@ -72,7 +72,7 @@ final class ClusterOptions {
         return cluster(system == LoadClients.KAFKA ? Variant.KAFKA : Variant.REPLICATED, size, Optional.empty());
     }
 
-    Cluster cluster(Variant variant, int size, Optional<Security> security) throws IOException {
+    public Cluster cluster(Variant variant, int size, Optional<Security> security) throws IOException {
         LoadClients system = variant.system();
         List<String> options = new ArrayList<>(jvmOptions);
         if (c2NeedsCores && size > 1 && Runtime.getRuntime().availableProcessors() < 2 * size) {

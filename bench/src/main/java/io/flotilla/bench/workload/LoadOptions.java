@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /** Options of the produce, consume and latency workloads. */
-final class LoadOptions {
+public final class LoadOptions {
     @Option(names = "--warm-up", description = "seconds of load before measuring (default 60)")
     int warmUp = 60;
 
@@ -103,7 +103,7 @@ final class LoadOptions {
         return arguments;
     }
 
-    static void requireRange(CommandLine command, String option, @Nullable Integer value, int min, int max) {
+    public static void requireRange(CommandLine command, String option, @Nullable Integer value, int min, int max) {
         if (value != null && (value < min || value > max)) {
             throw new ParameterException(command, option + " " + value + ": must be between " + min + " and " + max);
         }

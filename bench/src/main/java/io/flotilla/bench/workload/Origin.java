@@ -17,7 +17,7 @@ public record Origin(String commit, String host) {
     }
 
     /** The fingerprint changes at each boot, because a virtual machine may then move to other hardware. */
-    static Origin current() throws IOException {
+    public static Origin current() throws IOException {
         String host = String.format(
                 Locale.ROOT,
                 "%08x (%s, %.0f GiB)",

@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /** One round of one variant. Samples CPU time and profiles between the end of the warm-up and the end of the load. */
-record Round(String name, String topic, LoadOptions options) {
+public record Round(String name, String topic, LoadOptions options) {
     static final String WIRE_BYTES = "wire_bytes_per_byte";
     static final String RECORDS_PER_SECOND = "records_per_s";
 
@@ -31,7 +31,7 @@ record Round(String name, String topic, LoadOptions options) {
     }
 
     /** Waits for earlier writeback and for the nodes' JIT compilation, so that they do not affect the next round. */
-    static void settle(Path work, List<Long> nodes) throws IOException {
+    public static void settle(Path work, List<Long> nodes) throws IOException {
         Cluster.syncFileSystem(work);
         for (int i = 0; i < QUIET_SAMPLES_MAX; i++) {
             CpuTime before = CpuTime.of(nodes);

@@ -3,8 +3,8 @@ package io.flotilla.bench.workload;
 import io.flotilla.bench.cluster.Driver;
 import java.io.IOException;
 
-/** Controls a {@code steady-load} driver, which produces 500 records/s and tracks the gaps between acks. */
-record SteadyLoad(Driver driver) implements AutoCloseable {
+/** Controls a {@code steady-load} driver, which produces at a fixed rate and tracks the gaps between acks. */
+public record SteadyLoad(Driver driver) implements AutoCloseable {
     /**
      * The gaps since {@link #watch}.
      *
@@ -13,18 +13,27 @@ record SteadyLoad(Driver driver) implements AutoCloseable {
     record Gaps(double longestMs, double openMs, long failedRecords) {}
 
     /** Directs the load to a partition, and waits for that many acknowledgements from it. */
-    void warmUp(int partition, int acks) throws IOException {
+    public void warmUp(int partition, int acks) throws IOException {
         driver.writeLine("partition " + partition + " " + acks);
         driver.await("sending");
     }
 
-    void watch() throws IOException {
+    public void watch() throws IOException {
         driver.request("watch");
     }
 
     Gaps gaps() throws IOException {
         String[] fields = driver.request("gaps").split(" ", -1);
         return new Gaps(Double.parseDouble(fields[0]), Double.parseDouble(fields[1]), Long.parseLong(fields[2]));
+    }
+
+    /** The acknowledgement latency of the records sent since {@link #watch}. */
+    public record AckLatency(double medianMs, double maxMs) {}
+
+    /** Waits for the records in flight. A record that failed counts with the time until its failure. */
+    public AckLatency latency() throws IOException {
+        String[] fields = driver.request("latency").split(" ", -1);
+        return new AckLatency(Double.parseDouble(fields[0]), Double.parseDouble(fields[1]));
     }
 
     @Override
