@@ -256,6 +256,7 @@ public final class Broker {
                 base.config.rack(),
                 base.config.listeners().registered(),
                 FeatureRange.CURRENT,
+                Runtime.getRuntime().maxMemory(),
                 List.of());
     }
 

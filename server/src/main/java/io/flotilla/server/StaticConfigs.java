@@ -78,7 +78,7 @@ final class StaticConfigs implements MetadataListener {
         List<String> warnings = new ArrayList<>();
         configs.forEach((key, value) -> {
             BrokerConfigKey known = BrokerConfigKey.named(key).orElseThrow();
-            String effective = image.brokerConfigs().value(BrokerConfigsImage.ALL, known);
+            String effective = image.brokerConfigs().value(nodeId, known);
             if (image.featureLevel() < Math.max(FeatureRange.CLUSTER_DEFAULTS, known.featureLevel())) {
                 warnings.add(key + "=" + value + " may not be in effect at feature level " + image.featureLevel()
                         + "; upgrade every node, then run 'flotilla features --upgrade'");

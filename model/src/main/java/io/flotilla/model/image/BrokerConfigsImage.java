@@ -26,6 +26,18 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     /** The controller's marks on brokers, such as that one has joined. They are no configs, and never shown as such. */
     public static final int MARKS = -4;
 
+    /** Followed by a broker id, the mark that holds that broker's heap in bytes. */
+    public static final String HEAP_MARK = "heap.";
+
+    // Log replay depends on the next three values, so changing one needs a new feature level.
+    private static final long FIXED_HEAP_BYTES = 256L << 20;
+
+    /** About twice what a replica takes, because requests, groups and producers have their own shares of the heap. */
+    private static final int HEAP_BYTES_PER_REPLICA = 16 << 10;
+
+    /** Whatever the heap, recovery and failover take longer with each replica. */
+    private static final int DEFAULT_REPLICAS_MAX = 200_000;
+
     public static final BrokerConfigsImage EMPTY = new BrokerConfigsImage(TreePMap.empty());
 
     /** The configs set in one layer: for a broker id, or for {@link #ALL}. */
@@ -38,10 +50,24 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
      * The effective value for a broker: its own, else the cluster default, else the static one, else the built-in one.
      */
     public String value(int broker, BrokerConfigKey key) {
-        return configured(broker, key).orElse(key.defaultValue());
+        return configured(broker, key).orElseGet(() -> defaultValue(broker, key));
     }
 
-    private Optional<String> configured(int broker, BrokerConfigKey key) {
+    private String defaultValue(int broker, BrokerConfigKey key) {
+        if (key != BrokerConfigKey.MAX_BROKER_PARTITIONS) {
+            return key.defaultValue();
+        }
+        long fitting = (heapBytes(broker) - FIXED_HEAP_BYTES) / HEAP_BYTES_PER_REPLICA;
+        return Long.toString(Math.max(Long.parseLong(key.defaultValue()), Math.min(DEFAULT_REPLICAS_MAX, fitting)));
+    }
+
+    /** The broker's heap; 0 unless it has registered at feature level 15 or later. */
+    public long heapBytes(int broker) {
+        return Long.parseLong(of(MARKS).getOrDefault(HEAP_MARK + broker, "0"));
+    }
+
+    /** As {@link #value}, but empty in place of the default. */
+    public Optional<String> configured(int broker, BrokerConfigKey key) {
         for (int layer : new int[] {broker, ALL, STATIC_LOCAL, STATIC_CONTROLLER}) {
             String value = of(layer).get(key.key());
             if (value != null) {

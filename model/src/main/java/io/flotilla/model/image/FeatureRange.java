@@ -101,6 +101,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: retention can wait for share groups, and so {@link Queues} can be created. */
     public static final int QUEUES = 15;
 
+    /** From this level on: the default of max.broker.partitions follows the heap that each broker registers with. */
+    public static final int REGISTERED_HEAP = 15;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

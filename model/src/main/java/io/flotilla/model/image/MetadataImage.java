@@ -256,11 +256,11 @@ public record MetadataImage(
         return topics.withDefaults(level >= FeatureRange.CLUSTER_DEFAULTS ? configs.topicDefaults() : TreePMap.empty());
     }
 
-    /** Most replicas that one broker may be assigned; unlimited below the feature level that enforces it. */
-    public int maxBrokerPartitions() {
+    /** Most replicas that the broker may be assigned; unlimited below the feature level that enforces it. */
+    public int maxBrokerPartitions(int broker) {
         BrokerConfigKey key = BrokerConfigKey.MAX_BROKER_PARTITIONS;
         return featureLevel >= key.featureLevel()
-                ? Integer.parseInt(brokerConfigs.value(BrokerConfigsImage.ALL, key))
+                ? Integer.parseInt(brokerConfigs.value(broker, key))
                 : Integer.MAX_VALUE;
     }
 

@@ -237,7 +237,7 @@ public enum ServerKey {
             "max.broker.partitions",
             BrokerConfigKey.MAX_BROKER_PARTITIONS.defaultValue(),
             ValueCheck.between(1, Integer.MAX_VALUE),
-            "maximum partition replicas that the controller assigns to one broker"),
+            "maximum partition replicas of one broker; unless set, a larger heap raises it"),
     DEFAULT_REPLICATION_FACTOR(
             "default.replication.factor",
             "0",

@@ -60,7 +60,9 @@ public final class ReplicaMetrics implements MetricGroup {
                 markerBacklogMax);
         MetadataImage now = image.get();
         readings.gauge(
-                "partition_limit", "Maximum replicas that this broker may be assigned.", now.maxBrokerPartitions());
+                "partition_limit",
+                "Maximum replicas that this broker may be assigned.",
+                now.maxBrokerPartitions(brokerId));
         int underReplicated = now.topics().loads().of(brokerId).underReplicated();
         readings.gauge(
                 "under_replicated_partitions",

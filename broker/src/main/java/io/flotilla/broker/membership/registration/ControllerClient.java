@@ -38,6 +38,7 @@ public interface ControllerClient {
      * @param previousEpoch the last broker epoch stored in the log directories, or -1
      * @param metadataPosition the newest metadata that its logs depend on
      * @param cleanStart whether the previous incarnation shut down cleanly
+     * @param heapBytes the maximum heap of the process
      */
     record Registration(
             String clusterId,
@@ -49,6 +50,7 @@ public interface ControllerClient {
             Optional<String> rack,
             Map<String, Endpoint> listeners,
             FeatureRange features,
+            long heapBytes,
             List<DirectoryMark> directories) {
         public Registration {
             listeners = Map.copyOf(listeners);
@@ -66,6 +68,7 @@ public interface ControllerClient {
                     rack,
                     listeners,
                     features,
+                    heapBytes,
                     marks);
         }
     }

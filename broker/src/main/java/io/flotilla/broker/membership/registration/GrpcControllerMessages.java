@@ -27,6 +27,7 @@ final class GrpcControllerMessages {
                 .setPreviousRevision(registration.metadataPosition().revision())
                 .setPreviousNextProducerId(registration.metadataPosition().nextProducerId())
                 .setCleanStart(registration.cleanStart())
+                .setHeapBytes(registration.heapBytes())
                 .setRack(registration.rack().orElse(""))
                 .setFeatureLevelMin(registration.features().min())
                 .setFeatureLevelMax(registration.features().max());

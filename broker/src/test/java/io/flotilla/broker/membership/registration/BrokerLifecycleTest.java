@@ -72,6 +72,7 @@ class BrokerLifecycleTest {
                     Optional.empty(),
                     Map.of(),
                     FeatureRange.CURRENT,
+                    0,
                     List.of()),
             new LifecycleSettings(
                     HEARTBEAT_MS * MS,

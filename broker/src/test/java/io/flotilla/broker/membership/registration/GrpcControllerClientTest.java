@@ -150,6 +150,7 @@ class GrpcControllerClientTest {
                 Optional.of("rack-a"),
                 Map.of(BrokerRegistration.INTERNAL_LISTENER, node(1)),
                 FeatureRange.CURRENT,
+                0,
                 List.of(new DirectoryMark(directory, List.of(run(3), run(4)))));
 
         assertThat(result(client.register(registration))).isEqualTo(new Registered(4, 5));

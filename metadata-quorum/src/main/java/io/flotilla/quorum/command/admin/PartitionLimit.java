@@ -2,6 +2,8 @@ package io.flotilla.quorum.command.admin;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
@@ -34,9 +36,10 @@ final class PartitionLimit {
     Optional<FlotillaError> reserve(String topic, List<List<Integer>> assignments) {
         Map<Integer, Integer> added = new TreeMap<>();
         assignments.forEach(brokers -> brokers.forEach(broker -> added.merge(broker, 1, Integer::sum)));
-        int limit = image.maxBrokerPartitions();
+
         for (Map.Entry<Integer, Integer> entry : added.entrySet()) {
             int broker = entry.getKey();
+            int limit = image.maxBrokerPartitions(broker);
             int growth = reserved.getOrDefault(broker, 0) + entry.getValue();
             if (image.topics().partitionCount() + growth > limit && assignedTo(broker) + growth > limit) {
                 return Optional.of(FlotillaError.notApplied(
@@ -44,7 +47,7 @@ final class PartitionLimit {
                         "topic '" + topic + "' would bring broker " + broker + " to " + (assignedTo(broker) + growth)
                                 + " partition replicas, over max.broker.partitions=" + limit
                                 + "; use fewer partitions, delete topics, cordon the broker so that others are"
-                                + " chosen, or raise the limit with 'flotilla configs'"));
+                                + " chosen, or raise the limit with 'flotilla configs'" + heapAdvice(broker)));
             }
         }
         added.forEach((broker, count) -> reserved.merge(broker, count, Integer::sum));
@@ -62,5 +65,13 @@ final class PartitionLimit {
             assigned = counts;
         }
         return assigned.getOrDefault(broker, 0);
+    }
+
+    private String heapAdvice(int broker) {
+        boolean followsHeap = image.featureLevel() >= FeatureRange.REGISTERED_HEAP
+                && image.brokerConfigs()
+                        .configured(broker, BrokerConfigKey.MAX_BROKER_PARTITIONS)
+                        .isEmpty();
+        return followsHeap ? ". By default it follows the heap that the broker starts with (FLOTILLA_HEAP)" : "";
     }
 }

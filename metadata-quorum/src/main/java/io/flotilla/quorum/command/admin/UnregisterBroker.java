@@ -68,6 +68,7 @@ final class UnregisterBroker {
                 .keySet()
                 .forEach(key -> draft.add(new MetadataRecord.BrokerConfigSet(id, key, Optional.empty())));
         BrokerMark.JOINED.clear(draft, id);
+        BrokerMark.HEAP.clear(draft, id);
         BrokerMark.DRAINING.clear(draft, id);
         BrokerMark.UNREGISTERED.set(draft, id, epoch);
         return new Administration.Result(

@@ -65,6 +65,9 @@ public final class RegisterBroker {
                 BrokerMark.JOINED.set(draft, request.getBrokerId(), draft.nextRevision());
             }
         }
+        if (image.featureLevel() >= FeatureRange.REGISTERED_HEAP && request.getHeapBytes() > 0) {
+            BrokerMark.HEAP.set(draft, request.getBrokerId(), request.getHeapBytes());
+        }
         draft.add(new BrokerSet(fresh));
         previous.ifPresent(earlier -> fencePreviousIncarnation(draft, earlier, request, kept == KeptDirectories.NONE));
         return draft.accept(response(draft.nextRevision()));

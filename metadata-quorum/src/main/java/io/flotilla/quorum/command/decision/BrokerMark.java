@@ -18,6 +18,8 @@ public enum BrokerMark {
     DRAINING("draining."),
     /** A rebalance was requested at this revision. Set only on {@link BrokerConfigsImage#ALL}. */
     REQUESTED("requested."),
+    /** The broker registered with this many bytes of heap. Feature level 15. */
+    HEAP(BrokerConfigsImage.HEAP_MARK),
     /** The broker was unregistered, and had this epoch. */
     UNREGISTERED("unregistered.");
 

@@ -3,6 +3,7 @@ package io.flotilla.quorum.command.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.internal.v1.TopicToCreate;
 import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.Error;
@@ -72,6 +73,57 @@ class PartitionLimitTest {
 
         assertThat(create(topic("c", 1))).extracting(Error::getReason).containsExactly("POLICY_VIOLATION");
         assertThat(cluster.image().topics().partitionCount()).isEqualTo(20_000);
+    }
+
+    @Test
+    void defaultFollowsTheHeapOfEachBroker() {
+        restart(1, 2_048);
+        restart(2, 512);
+        restart(3, 2_048);
+
+        List<Error> errors = create(topic("a", 10_000), topic("b", 6_384), topic("c", 1));
+
+        assertThat(errors).extracting(Error::getReason).containsExactly("", "", "POLICY_VIOLATION");
+        assertThat(errors.get(2).getMessage())
+                .contains("broker 2 to 16385", "max.broker.partitions=16384", "FLOTILLA_HEAP");
+    }
+
+    @Test
+    void restartWithASmallHeapLowersTheLimitOnlyToTheFixedDefault() {
+        restart(1, 2_048);
+        restart(1, 128);
+
+        assertThat(cluster.image().maxBrokerPartitions(1)).isEqualTo(15_000);
+    }
+
+    @Test
+    void explicitLimitOverridesTheHeap() {
+        restart(1, 2_048);
+        limit(5);
+
+        assertThat(create(topic("a", 6)).get(0).getMessage())
+                .contains("broker 1 to 6")
+                .doesNotContain("heap");
+        limit(500_000);
+        assertThat(cluster.image().maxBrokerPartitions(1)).isEqualTo(500_000);
+    }
+
+    @Test
+    void heapCountsFromTheFirstRegistrationAtItsFeatureLevel() {
+        cluster = TestCluster.atLevel(FeatureRange.REGISTERED_HEAP - 1, 3);
+        restart(1, 2_048);
+        assertThat(cluster.image().brokerConfigs().byBroker()).isEmpty();
+
+        Operations.run(cluster, Operations.upgrade());
+        restart(1, 2_048);
+
+        assertThat(cluster.image().maxBrokerPartitions(1)).isEqualTo(114_688);
+    }
+
+    private void restart(int broker, long heapMib) {
+        cluster.accepted(
+                TestCluster.register(cluster.newIncarnation(broker, true).setHeapBytes(heapMib << 20)));
+        cluster.unfence(broker);
     }
 
     private Error limit(int replicas) {

@@ -110,7 +110,7 @@ final class DescribeConfigsHandler {
         return result;
     }
 
-    private static ConfigEntry clusterDefault(String name, BrokerConfigKey key, BrokerConfigsImage configs) {
+    private ConfigEntry clusterDefault(String name, BrokerConfigKey key, BrokerConfigsImage configs) {
         ConfigSource source = ConfigSource.CONFIG_SOURCE_DEFAULT;
         if (configs.of(BrokerConfigsImage.ALL).containsKey(key.key())) {
             source = ConfigSource.CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER;
@@ -118,7 +118,7 @@ final class DescribeConfigsHandler {
                 || configs.of(BrokerConfigsImage.STATIC_CONTROLLER).containsKey(key.key())) {
             source = ConfigSource.CONFIG_SOURCE_STATIC_BROKER;
         }
-        return entry(name, configs.value(BrokerConfigsImage.ALL, key), source).build();
+        return entry(name, configs.value(own.brokerId(), key), source).build();
     }
 
     private static ConfigEntry ofFile(StaticBrokerConfig.Setting setting) {
