@@ -8,6 +8,7 @@
 #        bench.sh machine [--duration S] [--output FILE]
 #        bench.sh report FILE [--plots DIR] [--update PAGE]...
 #        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--kv-writers N] [--base-port PORT]
+#        bench.sh silent-failover [broker|controller] [--rounds N] [--warm-up S] [--base-port PORT]
 #        bench.sh scale [OPERATION...] [--size N] [--one-size] [--flotilla-only] [--nodes 1|3] [--heap-mib N]
 #                 [--timeout S] [--config KEY=VALUE]... [--flame-graph DIR] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
@@ -29,8 +30,10 @@
 #                     --update rewrites the figures of a page
 #   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla);
 #                     --kv-writers repeats each round while N threads (at most 1000) saturate the key-value store
-#   scale             run operations at --size (default 1000) and ten times that (at most 100000), and Kafka at --size,
-#                     beside a bystander; print Markdown tables. OPERATION is connections, grpc-connections, watchers,
+#   silent-failover   freeze a node that leads, follows and coordinates, and print how long producers, stubs,
+#                     transactions, queues and locks wait (default: both victims, 4 rounds each, 12 s apart)
+#   scale             run operations at --size (default 1000) and ten times that (at most 100000), and Kafka at
+#                     --size, beside a bystander. OPERATION is connections, grpc-connections, watchers,
 #                     segments, create, fill, metadata, failover, restart, leaders, read, delete-records or retention
 #                     (default: all); each also runs those that it needs. --one-size omits the larger size, and --config
 #                     sets a key of Flotilla's nodes. Defaults: 3 nodes, 1024 MiB of heap, 120 s for each operation
@@ -112,7 +115,7 @@ if [ "$1" = list ] || [ "$1" = report ]; then
 fi
 command -v ss >/dev/null || ensure_debian_packages iproute2 >&2
 with_kafka=true
-case $1 in backlog | gateway | machine | kv | queue-latency) with_kafka=false ;; esac
+case $1 in backlog | gateway | machine | kv | queue-latency | silent-failover) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
 if [ "$1" = scale ] && [[ " $* " == *" --flotilla-only "* ]]; then with_kafka=false; fi
 if $with_kafka && ! [ "$target/kafka/complete" -nt "$FLOTILLA_ROOT/bench/kafka/pom.xml" ]; then
@@ -228,6 +231,6 @@ case $1 in
   table | queues) table "$@" ;;
   backlog) on_slow_disk bench "$@" "${paths[@]}" ;;
   kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
-  failover | gateway | machine | queue-latency | scale) bench "$@" "${paths[@]}" ;;
+  failover | gateway | machine | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;
 esac

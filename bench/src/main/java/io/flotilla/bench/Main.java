@@ -3,6 +3,7 @@ package io.flotilla.bench;
 import io.flotilla.bench.drive.DriveCommand;
 import io.flotilla.bench.report.ReportCommand;
 import io.flotilla.bench.scale.ScaleCommand;
+import io.flotilla.bench.silent.SilentFailoverCommand;
 import io.flotilla.bench.workload.BacklogCommand;
 import io.flotilla.bench.workload.FailoverCommand;
 import io.flotilla.bench.workload.GatewayCommand;
@@ -29,6 +30,7 @@ import picocli.CommandLine.ParameterException;
             RunCommand.class,
             TableCommand.class,
             FailoverCommand.class,
+            SilentFailoverCommand.class,
             ScaleCommand.class,
             GatewayCommand.class,
             BacklogCommand.class,

@@ -4,19 +4,19 @@ import io.flotilla.model.time.Clock;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the gaps between acknowledgements. Updated by the producer's I/O thread, read by the main thread. */
-final class AckGaps {
+public final class AckGaps {
     private final Clock clock;
     private long failed;
     private long acks;
     private long lastNanos;
     private long longestNanos;
 
-    AckGaps(Clock clock) {
+    public AckGaps(Clock clock) {
         this.clock = clock;
         this.lastNanos = clock.nanos();
     }
 
-    synchronized void ended(@Nullable Throwable failure) {
+    public synchronized void ended(@Nullable Throwable failure) {
         if (failure != null) {
             failed++;
         } else {
@@ -28,26 +28,26 @@ final class AckGaps {
     }
 
     /** The time since the last acknowledgement. */
-    synchronized long openNanos() {
+    public synchronized long openNanos() {
         return clock.nanos() - lastNanos;
     }
 
     /** The number of failed records. */
-    synchronized long failed() {
+    public synchronized long failed() {
         return failed;
     }
 
-    synchronized long acks() {
+    public synchronized long acks() {
         return acks;
     }
 
     /** Resets the longest gap. The gap in progress still counts from the last acknowledgement. */
-    synchronized void watch() {
+    public synchronized void watch() {
         longestNanos = 0;
     }
 
     /** The longest gap since {@link #watch}, including the one in progress. */
-    synchronized long longestNanos() {
+    public synchronized long longestNanos() {
         return Math.max(longestNanos, clock.nanos() - lastNanos);
     }
 }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The topic of a round. */
-final class Topics {
+public final class Topics {
     static final String NAME = "bench";
 
     private Topics() {}
@@ -24,7 +24,7 @@ final class Topics {
     }
 
     /** Creates a topic with a replica on every node, and waits until it has acknowledged a record. */
-    static void create(Cluster cluster, String topic, int partitions) throws IOException {
+    public static void create(Cluster cluster, String topic, int partitions) throws IOException {
         // Only Flotilla's admin client sets the durability.
         cluster.useKafkaClient(false);
         try (Driver driver = cluster.drive(

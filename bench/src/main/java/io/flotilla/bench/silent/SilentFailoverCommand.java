@@ -1,0 +1,215 @@
+package io.flotilla.bench.silent;
+
+import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.drive.AckGaps;
+import io.flotilla.bench.workload.ClusterOptions;
+import io.flotilla.bench.workload.LoadOptions;
+import io.flotilla.bench.workload.Series;
+import io.flotilla.bench.workload.Topics;
+import io.flotilla.client.Admin;
+import io.flotilla.client.ElectionKind;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.OperationResult;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.client.TopicResult;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** Freezes a node that is a leader, a follower and every coordinator at once, so that one round measures all probes. */
+@Command(
+        name = "silent-failover",
+        description = "Freeze a node with SIGSTOP, and print each client's longest gap between confirmed writes.",
+        mixinStandardHelpOptions = true)
+public final class SilentFailoverCommand implements Callable<Integer> {
+    private static final int NODES = 3;
+
+    /** The victim leads all of them: as many as its share of the default 50. */
+    private static final int COORDINATOR_PARTITIONS = 17;
+
+    private static final List<String> LED_BY_VICTIM =
+            List.of(Probe.LED, InternalTopics.CONSUMER_OFFSETS, InternalTopics.TRANSACTION_STATE, InternalTopics.KV);
+
+    /** Longer than a session. Repeated shorter pauses look like garbage collection, and widen the node's timeout. */
+    private static final Duration FREEZE_MIN = Duration.ofSeconds(4);
+
+    private static final Duration POLL = Duration.ofMillis(250);
+    private static final int POLLS_MAX = 240;
+
+    /** Whether the frozen node is also the active controller. */
+    private enum Victim {
+        BROKER,
+        CONTROLLER;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    private record Outage(Victim victim, Probe probe, double ms, long failedCalls) {}
+
+    @Parameters(paramLabel = "VICTIM", arity = "0..*", description = "broker or controller (default: both)")
+    private List<Victim> victims = List.of(Victim.values());
+
+    @Option(names = "--rounds", description = "freezes of each victim (default 4)")
+    private int rounds = 4;
+
+    @Option(names = "--warm-up", description = "seconds from a node's return to the next freeze (default 12)")
+    private int warmUp = 12;
+
+    @Mixin
+    private ClusterOptions clusterOptions = new ClusterOptions();
+
+    @Spec
+    private CommandSpec spec = CommandSpec.create();
+
+    private final Clock clock = new SystemClock();
+    private final List<Outage> outages = new ArrayList<>();
+
+    @Override
+    public Integer call() throws IOException {
+        LoadOptions.requireRange(spec.commandLine(), "--rounds", rounds, 1, 1_000);
+        LoadOptions.requireRange(spec.commandLine(), "--warm-up", warmUp, 0, 600);
+        clusterOptions.disableC2WhenShortOfCores();
+        try (Cluster cluster = clusterOptions.cluster(Variant.SYNCED, NODES, Optional.empty())) {
+            cluster.configure(List.of(
+                    "offsets.topic.num.partitions=" + COORDINATOR_PARTITIONS,
+                    "transaction.state.log.num.partitions=" + COORDINATOR_PARTITIONS));
+            cluster.start();
+            createTopics(cluster);
+            for (int round = 1; round <= rounds; round++) {
+                for (Victim victim : victims) {
+                    measure(cluster, victim, round);
+                }
+            }
+            cluster.measured();
+        }
+        printTable();
+        return 0;
+    }
+
+    private static Admin admin(Cluster cluster) {
+        return new Admin(Map.of("bootstrap.servers", cluster.bootstrap()));
+    }
+
+    private static void createTopics(Cluster cluster) throws IOException {
+        Topics.create(cluster, Probe.LED, 1); // waits for all brokers
+        try (Admin admin = admin(cluster)) {
+            admin.createTopics(List.of(new NewTopic(Probe.FOLLOWED, 1, NODES))).forEach(TopicResult::orThrow);
+            admin.queues().createQueue(Probe.QUEUE, 1, NODES, Map.of());
+        }
+        try (var probes = new Probes(cluster.bootstrap(), cluster.endpoint(1))) {
+            probes.awaitProgress(); // creates the internal topics
+        }
+    }
+
+    /** Each round has new clients, because old ones would have moved their metadata watches away from the victim. */
+    private void measure(Cluster cluster, Victim victim, int round) throws IOException {
+        long startNanos = clock.nanos();
+        try (Admin admin = admin(cluster)) {
+            int controller = admin.describeQuorum().leaderId();
+            int node = victim == Victim.CONTROLLER ? controller : controller % NODES + 1;
+            int survivor = node % NODES + 1;
+            moveLeaders(admin, LED_BY_VICTIM, node);
+            moveLeaders(admin, List.of(Probe.FOLLOWED, Probe.QUEUE), survivor);
+            try (var probes = new Probes(
+                    cluster.bootstrap(), cluster.endpoint(round % 2 == 0 ? survivor : survivor % NODES + 1))) {
+                probes.awaitProgress();
+                Cluster.pause(Duration.ofSeconds(warmUp).minusNanos(clock.nanos() - startNanos));
+                if (admin.describeQuorum().leaderId() != controller
+                        || !notLedBy(admin, LED_BY_VICTIM, node).isEmpty()) {
+                    throw new IOException("a leader changed without a fault; see the logs in " + clusterOptions.work());
+                }
+                probes.gaps().values().forEach(AckGaps::watch);
+                cluster.freeze(node);
+                Cluster.pause(FREEZE_MIN);
+                probes.awaitProgress();
+                StringBuilder line = new StringBuilder("  " + victim + " " + round + ", node " + node + ":");
+                probes.gaps().forEach((probe, gaps) -> {
+                    var outage = new Outage(victim, probe, gaps.longestNanos() / 1e6, gaps.failed());
+                    outages.add(outage);
+                    line.append(" " + probe + "=" + Math.round(outage.ms()));
+                });
+                spec.commandLine().getErr().println(line);
+            }
+            cluster.thaw(node);
+        }
+    }
+
+    /** Makes the node the preferred leader too, so that the controller does not move the partitions back. */
+    private static void moveLeaders(Admin admin, List<String> topics, int node) throws IOException {
+        List<Integer> replicas = List.of(node, node % NODES + 1, (node + 1) % NODES + 1);
+        Map<TopicPartition, List<Integer>> targets = new HashMap<>();
+        admin.describeTopics(topics)
+                .forEach((name, topic) -> topic.partitions()
+                        .forEach(each -> targets.put(new TopicPartition(name, each.partition()), replicas)));
+        admin.alterPartitionReassignments(targets).forEach(OperationResult::orThrow);
+        for (int poll = 0; poll < POLLS_MAX; poll++) {
+            Cluster.pause(POLL);
+            List<TopicPartition> pending = notLedBy(admin, topics, node);
+            if (pending.isEmpty()) {
+                return;
+            }
+            admin.electLeaders(ElectionKind.PREFERRED, pending);
+        }
+        throw new IOException("node " + node + " does not lead " + notLedBy(admin, topics, node) + " with a full ISR");
+    }
+
+    /** The partitions that have another leader, or a replica outside the ISR. */
+    private static List<TopicPartition> notLedBy(Admin admin, List<String> topics, int node) {
+        return admin.describeTopics(topics).values().stream()
+                .flatMap(topic -> topic.partitions().stream()
+                        .filter(each -> each.leader() != node || each.isr().size() < NODES)
+                        .map(each -> new TopicPartition(topic.name(), each.partition())))
+                .toList();
+    }
+
+    private void printTable() {
+        PrintWriter out = spec.commandLine().getOut();
+        out.println("| Client and frozen role | Goal, ms |"
+                + victims.stream().map(victim -> " `" + victim + "` |").collect(Collectors.joining()));
+        out.println("|---".repeat(2 + victims.size()) + "|");
+        for (Probe probe : Probe.values()) {
+            out.println("| `" + probe + "` | " + probe.goalMs + " |"
+                    + victims.stream()
+                            .map(victim -> " " + cell(victim, probe) + " |")
+                            .collect(Collectors.joining()));
+        }
+    }
+
+    /** The median, in bold if it misses the goal, and the range. */
+    private String cell(Victim victim, Probe probe) {
+        List<Outage> own = outages.stream()
+                .filter(outage -> outage.victim() == victim && outage.probe() == probe)
+                .toList();
+        List<Double> ms = own.stream().map(Outage::ms).sorted().toList();
+        double median = Series.median(ms);
+        long failed = own.stream().mapToLong(Outage::failedCalls).sum();
+        return String.format(
+                        Locale.ROOT,
+                        median > probe.goalMs ? "**%.0f** (%.0f–%.0f)" : "%.0f (%.0f–%.0f)",
+                        median,
+                        ms.get(0),
+                        ms.get(ms.size() - 1))
+                + (failed == 0 ? "" : ", " + failed + " failed calls");
+    }
+}
