@@ -102,14 +102,12 @@ public final class Admin implements AutoCloseable {
 
     /** Drives metadata and offset lookups on the client loop. */
     private final class Body implements ClientLoop.Body {
-        private static final long STUCK_NANOS = 500_000_000;
 
         @Override
         public long advance(long nowNanos) {
             long wait = Math.min(metadata.advance(nowNanos), lookup.advance(nowNanos));
             if (lookup.isStuck()) {
-                metadata.suspectStale(nowNanos);
-                return Math.min(wait, STUCK_NANOS);
+                return Math.min(wait, metadata.suspectStale(nowNanos));
             }
             metadata.clearSuspicion();
             return wait;

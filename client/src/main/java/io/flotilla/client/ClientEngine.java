@@ -48,18 +48,19 @@ final class ClientEngine {
 
     /** Creates a metadata follower that tracks no topics yet. */
     MetadataFollower metadata(RandomGenerator random) {
-        return new MetadataFollower(
-                new GrpcWatchTransport(network.channels(), loop),
-                config.bootstrap(),
-                config.reconnectBackoff(),
-                random);
+        return metadata(config.bootstrap(), random);
     }
 
-    /** The brokers in the metadata, then the bootstrap servers. Loop thread only. */
+    MetadataFollower metadata(List<Endpoint> bootstrap, RandomGenerator random) {
+        return new MetadataFollower(
+                new GrpcWatchTransport(network.channels(), loop), bootstrap, config.reconnectBackoff(), random);
+    }
+
+    /** The unfenced brokers in the metadata, then the bootstrap servers. Loop thread only. */
     List<Endpoint> brokers(MetadataFollower metadata) {
         List<Endpoint> all = new ArrayList<>(metadata.view().endpoints());
         all.addAll(config.bootstrap());
-        return all;
+        return metadata.view().withoutFenced(all);
     }
 
     FetchTransport fetches(boolean checkCrcs, boolean readCommitted) {

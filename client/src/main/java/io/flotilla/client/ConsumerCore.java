@@ -9,10 +9,12 @@ import io.flotilla.client.internal.group.GroupSettings;
 import io.flotilla.client.internal.group.GroupSnapshot;
 import io.flotilla.client.internal.group.PollDeadline;
 import io.flotilla.client.internal.loop.ClientLoop;
+import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.time.Clock;
+import java.util.List;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,7 @@ final class ConsumerCore {
     private final Clock clock;
     private final ClientEngine engine;
     private final FetchBuffer buffer = new FetchBuffer();
+    private final MetadataFollower metadata;
     private final OffsetLookup lookup;
     private final Fetcher fetcher;
     private final @Nullable GroupCore group;
@@ -39,7 +42,7 @@ final class ConsumerCore {
         this.clock = ClientWiring.clock();
         this.engine = new ClientEngine("flotilla-consumer", config.client(), new Body());
         RandomGenerator random = ClientWiring.random();
-        MetadataFollower metadata = engine.metadata(random);
+        this.metadata = engine.metadata(random);
         FetchTransport transport = engine.fetches(config.checkCrcs(), config.readCommitted());
         this.lookup = new OffsetLookup(metadata, transport, config.client().retryBackoff(), random);
         this.fetcher = new Fetcher(config.settings(), new Fetcher.Ports(metadata, transport, buffer, lookup, random));
@@ -66,8 +69,17 @@ final class ConsumerCore {
 
     /** Drives the fetcher and the group on the loop. */
     private final class Body implements ClientLoop.Body {
+        private ClusterView seen = ClusterView.EMPTY;
+
         @Override
         public long advance(long nowNanos) {
+            if (group != null) {
+                if (!seen.equals(metadata.view())) {
+                    seen = metadata.view();
+                    group.coordinator().forgetIf(seen::isFenced);
+                }
+                metadata.dependOn(group.coordinator().cached().map(List::of).orElse(List.of()));
+            }
             long wait = fetcher.advance(nowNanos);
             return group == null ? wait : Math.min(wait, group.advance(nowNanos));
         }

@@ -2,11 +2,11 @@ package io.flotilla.client;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.client.internal.rpc.KvCalls;
-import io.flotilla.client.internal.rpc.TransportWiring;
 import io.flotilla.client.internal.rpc.TxnBatcher;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.DescribeStoreRequest;
@@ -59,7 +59,7 @@ public final class Kv implements AutoCloseable {
     final KvCalls calls;
 
     private final TxnBatcher batcher;
-    private final TransportWiring network;
+    private final ClientEngine engine;
     private final Duration apiTimeout;
     private final String idPrefix = ClientWiring.memberId() + "-";
     private final AtomicLong ids = new AtomicLong();
@@ -78,14 +78,21 @@ public final class Kv implements AutoCloseable {
         AdminConfig parsed = AdminConfig.of(config);
         this.apiTimeout = Duration.ofMillis(parsed.apiTimeoutMs());
 
-        this.network = ClientWiring.transport(parsed.client());
+        var monitor = new KvCallMonitor(parsed.client(), clock, this::knownBrokers);
+        this.engine = monitor.engine;
         this.calls = new KvCalls(
-                network.channels(),
+                engine.channels(),
+                monitor,
                 parsed.client().bootstrap(),
                 () -> new Backoff(parsed.client().retryBackoff(), ClientWiring.random()::nextDouble),
                 clock,
                 ClientWiring.random().nextInt());
         this.batcher = new TxnBatcher(calls, clock);
+        engine.start();
+    }
+
+    private List<Endpoint> knownBrokers() {
+        return calls.brokers();
     }
 
     public Optional<KvEntry> get(String key) {
@@ -308,6 +315,6 @@ public final class Kv implements AutoCloseable {
         closed = true;
         watches.forEach(KvWatch::close);
         leases.forEach(KvLease::close);
-        network.close();
+        engine.close(() -> {});
     }
 }

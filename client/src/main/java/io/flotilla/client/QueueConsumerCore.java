@@ -67,7 +67,7 @@ final class QueueConsumerCore implements ClientLoop.Body {
     private @Nullable GrpcQueueStream stream;
     private long requests;
     private int nextBroker;
-    private boolean connectedBefore;
+    private @Nullable Endpoint lastBroker;
     private long connectNanos;
     private long resendNanos;
 
@@ -131,6 +131,7 @@ final class QueueConsumerCore implements ClientLoop.Body {
                 return Math.min(wait, connectNanos - now);
             }
             connect(subscription);
+            wait = Math.min(wait, metadata.advance(now));
         }
         if (stream != null && done && !halfClosed) {
             halfClosed = true;
@@ -150,9 +151,11 @@ final class QueueConsumerCore implements ClientLoop.Body {
 
     private void connect(QueueSubscription wanted) {
         List<Endpoint> brokers = engine.brokers(metadata).stream().distinct().toList();
-        BrokerNode leader = connectedBefore ? null : nextLeader(wanted.getTopics(0));
+        BrokerNode leader =
+                lastBroker == null || metadata.view().isFenced(lastBroker) ? nextLeader(wanted.getTopics(0)) : null;
         Endpoint broker = leader != null ? leader.endpoint() : brokers.get(Math.floorMod(nextBroker++, brokers.size()));
-        connectedBefore = true;
+        lastBroker = broker;
+        metadata.dependOn(List.of(broker));
         requests = 0;
         stream = new GrpcQueueStream(engine.channels(), broker, engine.loop(), this::onResponse, this::onEnded);
         stream.send(ReceiveStreamRequest.newBuilder().setSubscribe(wanted).build());

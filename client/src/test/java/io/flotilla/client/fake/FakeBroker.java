@@ -1,5 +1,6 @@
 package io.flotilla.client.fake;
 
+import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -23,7 +24,7 @@ final class FakeBroker {
     private volatile boolean alive = true;
     private volatile boolean frozen;
 
-    FakeBroker(FakeCluster cluster, int id, ServerInterceptor... interceptors) {
+    FakeBroker(FakeCluster cluster, int id, List<BindableService> services, ServerInterceptor... interceptors) {
         this.id = id;
         NettyServerBuilder builder = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
                 .directExecutor()
@@ -33,6 +34,7 @@ final class FakeBroker {
                 .addService(new FakeAdminService(cluster, id))
                 .addService(new FakeGroupsService(cluster, id))
                 .intercept(new Freezer());
+        services.forEach(builder::addService);
         List.of(interceptors).forEach(builder::intercept);
         this.server = builder.build();
         try {

@@ -17,6 +17,7 @@ import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.proto.v1.WatchResponse;
+import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,6 +29,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,7 @@ public final class FakeCluster implements AutoCloseable {
     private final Map<Integer, FakeBroker> brokers = new TreeMap<>();
     final Map<String, FakeTopic> topics = new TreeMap<>();
     private final List<Consumer<WatchResponse>> watchers = new ArrayList<>();
+    private final List<Integer> fenced = new ArrayList<>();
     private long revision = 1;
     private long nextProducerId = 1_000;
     private long topicSeed = 1;
@@ -59,8 +62,14 @@ public final class FakeCluster implements AutoCloseable {
     record FakeTopic(String name, TopicId id, List<FakePartition> partitions, Map<String, String> configs) {}
 
     public FakeCluster(int brokerCount, ServerInterceptor... interceptors) {
+        this(brokerCount, id -> List.of(), interceptors);
+    }
+
+    /** @param services gives further services for a broker id */
+    public FakeCluster(
+            int brokerCount, IntFunction<List<BindableService>> services, ServerInterceptor... interceptors) {
         for (int id = 1; id <= brokerCount; id++) {
-            brokers.put(id, new FakeBroker(this, id, interceptors));
+            brokers.put(id, new FakeBroker(this, id, services.apply(id), interceptors));
         }
     }
 
@@ -167,6 +176,12 @@ public final class FakeCluster implements AutoCloseable {
     /** Makes a broker ignore all messages but keep its connections open, like SIGSTOP. */
     public void freeze(int id) {
         broker(id).freeze();
+    }
+
+    public synchronized void fence(int id) {
+        fenced.add(id);
+        revision++;
+        publish(WatchResponse.newBuilder().addAllBrokers(brokerMessages()));
     }
 
     public synchronized void forgetProducers(String topic, int partition) {
@@ -371,6 +386,7 @@ public final class FakeCluster implements AutoCloseable {
                         .setId(broker.id())
                         .setEndpoint(broker.endpoint())
                         .setEpoch(1)
+                        .setFenced(fenced.contains(broker.id()))
                         .build())
                 .toList();
     }

@@ -115,7 +115,7 @@ public final class Sender implements RecordRouter.Rejections {
         }
         wait = Math.min(wait, sendAll(now));
         if (identityMissing) {
-            wait = Math.min(wait, ids.request(now, metadata.view().endpoints()));
+            wait = Math.min(wait, ids.request(now, seen.withoutFenced(seen.endpoints())));
         }
         wait = Math.min(wait, suspectStale(now));
         return inbox.maySleep(!lingering) ? wait : 0;
@@ -289,9 +289,8 @@ public final class Sender implements RecordRouter.Rejections {
         long oldest = links.oldestSentNanos();
         boolean silent = oldest != NEVER && now - oldest >= SUSPECT_AFTER_NANOS;
         silent |= transaction != null && transaction.isStalled(now);
-        if (silent || leaderMissing || router.hasUnrouted() || deliveries.isMisrouted()) {
-            metadata.suspectStale(now);
-            return SUSPECT_AFTER_NANOS;
+        if (silent || leaderMissing || identityMissing || router.hasUnrouted() || deliveries.isMisrouted()) {
+            return metadata.suspectStale(now);
         }
         metadata.clearSuspicion();
         return oldest == NEVER ? NEVER : oldest + SUSPECT_AFTER_NANOS - now;

@@ -316,8 +316,7 @@ public final class Fetcher implements FetchLinks.Listener {
         long silentAfterNanos = timeoutNanos(0) + SUSPECT_AFTER_NANOS;
         boolean silent = oldest != NEVER && now - oldest >= silentAfterNanos;
         if (silent || leaderMissing || lookup.isStuck()) {
-            metadata.suspectStale(now);
-            return SUSPECT_AFTER_NANOS;
+            return metadata.suspectStale(now);
         }
         metadata.clearSuspicion();
         return oldest == NEVER ? NEVER : oldest + silentAfterNanos - now;

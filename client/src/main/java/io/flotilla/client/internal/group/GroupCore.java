@@ -42,6 +42,10 @@ public final class GroupCore {
         this.offsets = new CommittedOffsets(settings, transport, search, random);
     }
 
+    public CoordinatorSearch coordinator() {
+        return search;
+    }
+
     public Membership membership() {
         return membership;
     }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -183,6 +184,17 @@ public final class ClusterView {
                 .map(BrokerNode::fenced)
                 .reduce(Boolean::logicalAnd)
                 .orElse(false);
+    }
+
+    /** Leaves out the fenced brokers, unless stale metadata could then tie the client to a single one. */
+    public List<Endpoint> withoutFenced(List<Endpoint> all) {
+        return withoutFenced(all, this::isFenced);
+    }
+
+    public static List<Endpoint> withoutFenced(List<Endpoint> all, Predicate<Endpoint> fenced) {
+        List<Endpoint> unfenced =
+                all.stream().distinct().filter(fenced.negate()).toList();
+        return unfenced.size() > 1 ? unfenced : all;
     }
 
     /** The endpoints of all brokers, unfenced ones first. */

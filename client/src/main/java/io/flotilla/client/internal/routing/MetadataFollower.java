@@ -9,8 +9,10 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Maintains a {@link ClusterView} from one broker's metadata watch. Switches to another broker if the watch fails,
- * times out, or delivers no changes while the metadata is suspected to be stale. Owned by the client's loop.
+ * times out, misses a fencing that the {@link StandbyWatch} reports, or delivers no changes while the metadata is
+ * suspected to be stale. Owned by the client's loop.
  */
 public final class MetadataFollower {
     /** The timeout for the first message of a new watch. */
@@ -44,8 +47,10 @@ public final class MetadataFollower {
     /** A suspicion that returns this soon counts as unbroken: the next step of a transaction has stalled too. */
     private static final long RELAPSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_000);
 
-    /** Not a valid topic name. A watch without any name would get all topics. */
-    private static final String NO_TOPIC = "(none)";
+    /** For a second after a fencing, a pending retry or the hint of a lagging broker can still lead to that broker. */
+    private static final int DISCONNECT_REPEATS = 5;
+
+    private static final long DISCONNECT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final long NEVER = Long.MAX_VALUE;
     private static final long NO_PAUSE_DUE = -1;
@@ -53,10 +58,12 @@ public final class MetadataFollower {
     private final WatchTransport transport;
     private final List<Endpoint> bootstrap;
     private final Backoff backoff;
+    private final StandbyWatch standby;
+    private final RandomGenerator random;
     private final Set<String> topics = new TreeSet<>();
     private final List<MetadataUpdate> run = new ArrayList<>();
 
-    private ClusterView view = ClusterView.EMPTY;
+    private volatile ClusterView view = ClusterView.EMPTY;
     private Point point = Point.NONE;
     /** The latest revision seen from any broker. An older snapshot comes from a lagging broker. */
     private Point newest = Point.NONE;
@@ -73,6 +80,15 @@ public final class MetadataFollower {
     private @Nullable Endpoint preferred;
     /** The broker of the last watch, which the rotation skips. */
     private @Nullable Endpoint previous;
+
+    /** The brokers that were just fenced, with the number of disconnects that remain. */
+    private final Map<Endpoint, Integer> disconnecting = new LinkedHashMap<>();
+
+    private long disconnectAtNanos = NEVER;
+    private List<Endpoint> dependencies = List.of();
+
+    /** Set until a broker proves reachable at its advertised endpoint. */
+    private boolean leftAlias;
 
     private boolean followsBrokers;
     private int ring;
@@ -97,9 +113,11 @@ public final class MetadataFollower {
             throw new IllegalArgumentException("at least one bootstrap server is needed");
         }
         this.transport = transport;
+        this.random = random;
         this.bootstrap = List.copyOf(bootstrap);
         this.backoff = new Backoff(pauses, random::nextDouble);
         this.ring = random.nextInt(bootstrap.size());
+        this.standby = new StandbyWatch(transport, this::standbyCandidates, this::onStandbyUpdate, random);
     }
 
     /** One watch on one broker. */
@@ -115,6 +133,9 @@ public final class MetadataFollower {
 
         private boolean responded;
         private boolean probing;
+
+        /** Whether the metadata lists no broker at this address. */
+        private boolean alias;
         /** The watch resumes from a revision, so a broker without changes may send nothing for a while. */
         private final boolean resumes = !point.equals(Point.NONE);
 
@@ -129,6 +150,8 @@ public final class MetadataFollower {
                 responded = true;
                 changed |= !update.isKeepalive();
                 take(update, broker);
+                alias = !view.endpoints().contains(broker);
+                leftAlias &= alias;
             }
         }
 
@@ -164,6 +187,7 @@ public final class MetadataFollower {
         }
     }
 
+    /** Any thread. */
     public ClusterView view() {
         return view;
     }
@@ -232,9 +256,7 @@ public final class MetadataFollower {
             point = Point.NONE;
             run.clear();
             if (attempt != null) {
-                Endpoint next = preferred == null ? attempt.broker : preferred;
-                leave(true);
-                preferred = next;
+                moveTo(preferred == null ? attempt.broker : preferred);
             }
         }
     }
@@ -248,6 +270,14 @@ public final class MetadataFollower {
             followsBrokers = true;
             ring++;
         }
+    }
+
+    /**
+     * Names the brokers that hold long-lived calls, whose silence raises no suspicion. Their fencing is noticed even if
+     * they serve the watch. Takes effect at the next {@link #advance}.
+     */
+    public void dependOn(List<Endpoint> brokers) {
+        dependencies = brokers;
     }
 
     /** Leaves the topic out of later watches. */
@@ -272,12 +302,18 @@ public final class MetadataFollower {
         };
     }
 
-    /** Marks the metadata as possibly stale, because a leader is unknown or not responding. */
-    public void suspectStale(long nowNanos) {
+    /**
+     * Marks the metadata as possibly stale, because a leader is unknown or not responding. Returns nanoseconds until
+     * the next {@link #advance} is due.
+     */
+    public long suspectStale(long nowNanos) {
         if (suspectSinceNanos == NEVER) {
             boolean unbroken = suspectedForNanos > 0 && nowNanos - clearedNanos < RELAPSE_NANOS;
             suspectSinceNanos = (unbroken ? clearedNanos : nowNanos) - suspectedForNanos;
+            standby.setNeeded(true, nowNanos);
+            return StandbyWatch.OPEN_AFTER_NANOS;
         }
+        return SUSPECT_AFTER_NANOS;
     }
 
     /** Clears the suspicion as of the last {@link #advance}: no request is waiting for a leader. */
@@ -286,6 +322,7 @@ public final class MetadataFollower {
             suspectedForNanos = now - suspectSinceNanos;
             clearedNanos = now;
             suspectSinceNanos = NEVER;
+            standby.setNeeded(needsStandby(), now);
         }
     }
 
@@ -295,6 +332,57 @@ public final class MetadataFollower {
         if (topics.isEmpty() && !followsBrokers) {
             return NEVER;
         }
+        leaveAlias();
+        long wait = Math.min(advanceWatch(), repeatDisconnects());
+        standby.setNeeded(needsStandby(), now);
+        return Math.min(wait, standby.advance(now, previous));
+    }
+
+    private boolean needsStandby() {
+        return suspectSinceNanos != NEVER
+                || (!dependencies.isEmpty() && (!complete || previous == null || dependencies.contains(previous)));
+    }
+
+    /** A bootstrap address can lead to any broker: to that of the standby watch, or to one that holds a call. */
+    private void leaveAlias() {
+        boolean matters = !dependencies.isEmpty()
+                || (suspectSinceNanos != NEVER && now - suspectSinceNanos >= StandbyWatch.OPEN_AFTER_NANOS);
+        if (matters && complete && !leftAlias && attempt != null && attempt.alias) {
+            leftAlias = true;
+            List<Endpoint> brokers = view.withoutFenced(view.endpoints());
+            moveTo(brokers.get(random.nextInt(brokers.size())));
+        }
+    }
+
+    private List<Endpoint> standbyCandidates() {
+        return (view.brokers().isEmpty() ? bootstrap : view.endpoints())
+                .stream()
+                        .filter(broker -> !broker.equals(previous) && !view.isFenced(broker))
+                        .toList();
+    }
+
+    /** If the other watch was only slower, the move costs one request: the new watch resumes at the same revision. */
+    private void onStandbyUpdate(Endpoint source, MetadataUpdate update) {
+        boolean missedFencing = update.point().revision() > newest.revision()
+                && update.brokers().changed().stream()
+                        .anyMatch(broker ->
+                                broker.fenced() && !broker.endpoint().equals(source) && !isKnownAsFenced(broker.id()));
+        if (missedFencing) {
+            moveTo(source);
+        }
+    }
+
+    private boolean isKnownAsFenced(int id) {
+        BrokerNode known = view.broker(id);
+        return known != null && known.fenced();
+    }
+
+    private void moveTo(Endpoint broker) {
+        leave(true);
+        preferred = broker;
+    }
+
+    private long advanceWatch() {
         Attempt current = attempt;
         if (current != null) {
             long wait = supervise(current);
@@ -367,7 +455,7 @@ public final class MetadataFollower {
         attempt = next;
         previous = next.broker;
         run.clear();
-        List<String> names = topics.isEmpty() ? List.of(NO_TOPIC) : List.copyOf(topics);
+        List<String> names = topics.isEmpty() ? WatchTransport.Request.NO_TOPICS : List.copyOf(topics);
         WatchTransport.Watch watch = transport.open(next.broker, new WatchTransport.Request(names, point), next);
         if (attempt == next) {
             next.watch = watch;
@@ -421,8 +509,9 @@ public final class MetadataFollower {
             run.forEach(part -> unauthorized.addAll(part.topics().unauthorized()));
         }
         authenticationFailure = Optional.empty();
-        disconnectFenced(next, source);
+        ClusterView before = view;
         view = next;
+        disconnectFenced(before, next, source);
         point = update.point();
         newest = point;
         complete = true;
@@ -430,16 +519,32 @@ public final class MetadataFollower {
     }
 
     /**
-     * A frozen or cut-off broker would hold each call until its deadline. Disconnects once per fencing, so that stale
-     * metadata blocks nothing. A broker that reports its own fencing still responds.
+     * A frozen or cut-off broker would hold each call until its deadline. Disconnects only just after the fencing, so
+     * that stale metadata blocks nothing. A broker that reports its own fencing still responds.
      */
-    private void disconnectFenced(ClusterView next, Endpoint source) {
+    private void disconnectFenced(ClusterView before, ClusterView next, Endpoint source) {
         for (BrokerNode broker : next.brokers()) {
             Endpoint endpoint = broker.endpoint();
-            if (broker.fenced() && !endpoint.equals(source) && next.isFenced(endpoint) && !view.isFenced(endpoint)) {
+            if (broker.fenced() && !endpoint.equals(source) && next.isFenced(endpoint) && !before.isFenced(endpoint)) {
                 transport.disconnect(endpoint);
+                disconnecting.put(endpoint, DISCONNECT_REPEATS);
             }
         }
+    }
+
+    private long repeatDisconnects() {
+        if (now >= disconnectAtNanos) {
+            disconnectAtNanos = NEVER;
+            disconnecting.keySet().removeIf(broker -> !view.isFenced(broker) || broker.equals(previous));
+            disconnecting.keySet().forEach(transport::disconnect);
+            disconnecting.replaceAll((broker, left) -> left - 1);
+            disconnecting.values().removeIf(left -> left == 0);
+        }
+        if (disconnecting.isEmpty()) {
+            return NEVER;
+        }
+        disconnectAtNanos = Math.min(disconnectAtNanos, now + DISCONNECT_INTERVAL_NANOS);
+        return disconnectAtNanos - now;
     }
 
     /** An older snapshot would revert topics and leaders that are already known. */
@@ -455,6 +560,7 @@ public final class MetadataFollower {
             attempt.close();
             attempt = null;
         }
+        standby.close();
         topics.clear();
         followsBrokers = false;
     }

@@ -52,6 +52,11 @@ public final class GrpcWatchTransport implements WatchTransport {
     }
 
     @Override
+    public Watch openStandby(Endpoint broker, Listener listener) {
+        return open(broker, new Request(Request.NO_TOPICS, MetadataUpdate.Point.NONE), listener);
+    }
+
+    @Override
     public void disconnect(Endpoint broker) {
         channels.discard(broker, channel -> true);
     }

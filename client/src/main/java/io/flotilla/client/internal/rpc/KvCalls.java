@@ -1,5 +1,6 @@
 package io.flotilla.client.internal.rpc;
 
+import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
@@ -43,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +73,7 @@ public final class KvCalls {
     private static final long AVOID_LEADER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final ChannelPool channels;
+    private final Monitor monitor;
     private final List<Endpoint> bootstrap;
     private final Supplier<Backoff> backoffs;
     private final Clock clock;
@@ -81,9 +84,26 @@ public final class KvCalls {
     /** A unary method of KvService, for callers that do not know gRPC. */
     public record Method<Q, R>(MethodDescriptor<Q, R> descriptor) {}
 
+    /** Ends the calls to a broker that gets fenced. A caller has one call at a time. */
+    public interface Monitor {
+        void onStarted(Object caller, Endpoint broker);
+
+        void onEnded(Object caller);
+
+        /** Empty until a call has been slow. */
+        ClusterView view();
+    }
+
     /** @param first selects the broker to start with */
-    public KvCalls(ChannelPool channels, List<Endpoint> bootstrap, Supplier<Backoff> backoffs, Clock clock, int first) {
+    public KvCalls(
+            ChannelPool channels,
+            Monitor monitor,
+            List<Endpoint> bootstrap,
+            Supplier<Backoff> backoffs,
+            Clock clock,
+            int first) {
         this.channels = channels;
+        this.monitor = monitor;
         this.bootstrap = bootstrap;
         this.brokers = bootstrap;
         this.backoffs = backoffs;
@@ -126,13 +146,36 @@ public final class KvCalls {
 
     /** Makes one attempt. */
     <Q, R> R attempt(Method<Q, R> method, Q request, long timeoutNanos) {
-        int index = current.get();
+        int index = choose();
+        monitor.onStarted(Thread.currentThread(), broker(index));
         try {
             CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
             return ClientCalls.blockingUnaryCall(channels.to(broker(index)), method.descriptor(), options, request);
         } catch (StatusRuntimeException e) {
             throw onFailure(index, e).exception();
+        } finally {
+            monitor.onEnded(Thread.currentThread());
         }
+    }
+
+    /** The bootstrap servers, and the brokers that the store has named. */
+    public List<Endpoint> brokers() {
+        return brokers;
+    }
+
+    private int choose() {
+        ClusterView view = monitor.view();
+        return current.updateAndGet(index -> firstFrom(index, broker -> !view.isFenced(broker)));
+    }
+
+    /** Returns {@code index} if no broker is suitable. */
+    private int firstFrom(int index, Predicate<Endpoint> suitable) {
+        for (int i = 0; i < brokers.size(); i++) {
+            if (suitable.test(broker(index + i))) {
+                return index + i;
+            }
+        }
+        return index;
     }
 
     /** Learns the brokers and the leader. */
@@ -166,7 +209,10 @@ public final class KvCalls {
         FlotillaError error = StatusErrors.ofFailure(failure);
         if (error.code().mayPass()) {
             channels.discardUnlessReady(broker(index));
-            current.compareAndSet(index, index + 1);
+            ClusterView view = monitor.view();
+            // A bootstrap address may lead to the fenced broker again.
+            current.compareAndSet(
+                    index, view.isFenced(broker(index)) ? firstFrom(index + 1, view.endpoints()::contains) : index + 1);
             preferLeaderNanos = clock.nanos() + AVOID_LEADER_NANOS;
         }
         return error;
@@ -234,7 +280,8 @@ public final class KvCalls {
         }
 
         private BlockingClientCall<?, WatchKeysResponse> open(WatchKeysRequest request) {
-            index = current.get();
+            index = choose();
+            monitor.onStarted(this, broker(index));
             heardNanos = clock.nanos();
             var opened = ClientCalls.blockingV2ServerStreamingCall(
                     channels.to(broker(index)), KvServiceGrpc.getWatchKeysMethod(), CallOptions.DEFAULT, request);
@@ -256,6 +303,7 @@ public final class KvCalls {
         private void cancel() {
             BlockingClientCall<?, WatchKeysResponse> open = call;
             call = null;
+            monitor.onEnded(this);
             if (open != null) {
                 open.cancel("the watch has ended", null);
             }

@@ -10,6 +10,7 @@ import io.flotilla.client.internal.group.GroupTransport.CommitErrors;
 import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Committer;
 import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
+import io.flotilla.client.internal.routing.ClusterView;
 import io.flotilla.client.internal.transaction.TransactionTransport.NextEpoch;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorKind;
@@ -138,12 +139,8 @@ public final class TransactionManager implements Sender.Transaction {
         return new CoordinatorSearch(lookup, retries, this::candidates, ports.random());
     }
 
-    /** Leaves out the fenced brokers, unless stale metadata could then tie the producer to a single one. */
     private List<Endpoint> candidates() {
-        List<Endpoint> all = ports.brokers().get();
-        List<Endpoint> unfenced =
-                all.stream().distinct().filter(ports.fenced().negate()).toList();
-        return unfenced.size() > 1 ? unfenced : all;
+        return ClusterView.withoutFenced(ports.brokers().get(), ports.fenced());
     }
 
     // ---- application threads -------------------------------------------------------------------------------------

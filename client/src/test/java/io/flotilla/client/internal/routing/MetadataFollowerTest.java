@@ -9,6 +9,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -35,6 +36,7 @@ class MetadataFollowerTest {
         private final List<Endpoint> probed = new ArrayList<>();
         private final List<Endpoint> disconnected = new ArrayList<>();
         private Listener listener;
+        private final Map<Endpoint, Listener> standbys = new LinkedHashMap<>();
         private int closed;
 
         @Override
@@ -43,6 +45,12 @@ class MetadataFollowerTest {
             requests.add(request);
             listener = received;
             return () -> closed++;
+        }
+
+        @Override
+        public Watch openStandby(Endpoint broker, Listener received) {
+            standbys.put(broker, received);
+            return () -> standbys.remove(broker);
         }
 
         @Override
@@ -114,6 +122,62 @@ class MetadataFollowerTest {
         brokers.listener.updated(update(7, false, topic(2, 1)));
 
         assertThat(brokers.disconnected).containsExactly(TWO);
+    }
+
+    @Test
+    void standbyWatchIsOpenOnlyDuringALastingSuspicion() {
+        follower.prefer(ONE);
+        following();
+        follower.dependOn(List.of(TWO));
+        suspectFor(100);
+        after(60_000);
+        assertThat(brokers.standbys).isEmpty();
+
+        suspectFor(200);
+        assertThat(brokers.standbys).containsOnlyKeys(TWO);
+        brokers.standbys.get(TWO).updated(update(6, true));
+        after(10_000);
+        assertThat(brokers.standbys).isEmpty();
+        assertThat(brokers.opened).containsExactly(ONE);
+        assertThat(brokers.disconnected).isEmpty();
+    }
+
+    @Test
+    void watchMovesToTheStandbyThatReportsANewerFencing() {
+        follower.prefer(ONE);
+        following();
+        suspectFor(200);
+
+        brokers.standbys.get(TWO).updated(fencingOfOne(4));
+        after(0);
+        assertThat(brokers.opened).containsExactly(ONE);
+
+        brokers.standbys.get(TWO).updated(fencingOfOne(6));
+        after(0);
+        assertThat(brokers.opened).containsExactly(ONE, TWO);
+        assertThat(brokers.lastRequest().resume()).isEqualTo(new Point("history", 5));
+        assertThat(brokers.standbys).isEmpty();
+    }
+
+    @Test
+    void disconnectIsRepeatedOnlyForASecond() {
+        follower.prefer(TWO);
+        following();
+        brokers.listener.updated(fencingOfOne(6));
+        for (int i = 0; i < 50; i++) {
+            after(100);
+        }
+
+        assertThat(brokers.disconnected).hasSize(6).containsOnly(ONE);
+    }
+
+    private static MetadataUpdate fencingOfOne(long revision) {
+        return new MetadataUpdate(
+                new Point("history", revision),
+                false,
+                true,
+                new MetadataUpdate.Brokers(List.of(new BrokerNode(1, ONE, "", true)), List.of()),
+                new MetadataUpdate.Topics(List.of(), List.of()));
     }
 
     @Test

@@ -70,9 +70,7 @@ class TransactionFailoverTest {
     @ParameterizedTest(name = "{0}, node {1}")
     @CsvSource({"CUT_FROM_NODES,1", "CUT_FROM_NODES,2", "CUT_FROM_NODES,3", "FROZEN,1", "FROZEN,2", "FROZEN,3"})
     void transactionsResumeWithinASecondOfPlainWrites(Fault fault, int victim) {
-        cluster.machines().forEach(Node::start);
-        new Operator(world, cluster.machines(), cluster::image).want(TOPIC);
-        run(6_000);
+        startCluster();
         List<Application> plain = start(6, false);
         List<Application> transactional = start(18, true);
         run(1_500);
@@ -89,6 +87,33 @@ class TransactionFailoverTest {
 
         assertResumeTogether(transactional, plain);
         assertResumeTogether(newTransactional, reference);
+    }
+
+    @ParameterizedTest(name = "{0}, node {1}")
+    @CsvSource({"CUT_FROM_NODES,1", "CUT_FROM_NODES,2", "CUT_FROM_NODES,3", "FROZEN,1", "FROZEN,2", "FROZEN,3"})
+    void clientsResumeAsSoonAsTheBrokerIsFenced(Fault fault, int victim) {
+        startCluster();
+        List<Application> plain = start(9, false);
+        List<Application> transactional = start(9, true);
+        run(1_500);
+
+        inject(fault, victim);
+        for (int ms = 0; !cluster.image().brokers().broker(victim).orElseThrow().fenced(); ms += 10) {
+            assertThat(ms).isLessThan(10_000);
+            run(10);
+        }
+        long fencedNanos = world.nowNanos();
+
+        run(300);
+        assertThat(plain).allMatch(application -> application.lastRoundNanos > fencedNanos);
+        run(1_000);
+        assertThat(transactional).allMatch(application -> application.lastRoundNanos > fencedNanos);
+    }
+
+    private void startCluster() {
+        cluster.machines().forEach(Node::start);
+        new Operator(world, cluster.machines(), cluster::image).want(TOPIC);
+        run(6_000);
     }
 
     private void assertResumeTogether(List<Application> transactional, List<Application> plain) {
