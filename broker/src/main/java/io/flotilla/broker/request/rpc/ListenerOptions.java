@@ -21,7 +21,10 @@ public final class ListenerOptions {
 
     private static final int HEADER_BYTES_MAX = 16 << 10;
     private static final int CALLS_PER_CONNECTION_MAX = 1_024;
-    private static final int KEEPALIVE_SECONDS_MIN = 10;
+
+    /** Lets a stub notice a frozen broker as soon as the controller does. A ping costs less than any request. */
+    private static final int KEEPALIVE_MS_MIN = 250;
+
     private static final int RESETS_MAX = 512;
     private static final int RESETS_WINDOW_SECONDS = 30;
 
@@ -51,7 +54,7 @@ public final class ListenerOptions {
                 .maxInboundMetadataSize(HEADER_BYTES_MAX)
                 .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION_MAX)
                 .maxRstFramesPerWindow(RESETS_MAX, RESETS_WINDOW_SECONDS)
-                .permitKeepAliveTime(KEEPALIVE_SECONDS_MIN, TimeUnit.SECONDS)
+                .permitKeepAliveTime(KEEPALIVE_MS_MIN, TimeUnit.MILLISECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // gRPC would decompress on the event loop, outside the memory budget; see CompressedRequest.
                 .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
