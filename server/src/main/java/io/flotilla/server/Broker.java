@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.kv.KvCoordinatorService;
 import io.flotilla.broker.coordinator.share.SharePartitionManager;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.membership.clock.PeerClockPoller;
 import io.flotilla.broker.membership.metadata.FeedOutage;
@@ -45,6 +46,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -126,7 +128,7 @@ public final class Broker {
                 new GrpcMetadataFeed(base.channels, config.clusterId(), config.nodeId()),
                 FollowerSettings.of(base.voters),
                 base.applied,
-                new Feed(lifecycle, onFatal));
+                new Feed(onFatal));
         base.security.follow(this::currentImage);
         this.services = new BrokerServices(
                 base, engine, groups, transactions, new KvStoreClient(kvRouter, base.clock), watch, rpc);
@@ -260,7 +262,18 @@ public final class Broker {
                 List.of());
     }
 
-    private record Feed(BrokerLifecycle lifecycle, Consumer<String> onFatal) implements FollowerEvents {
+    private final class Feed implements FollowerEvents {
+        /** A replaced controller that is alive has this long to respond, because it knows the outcomes. */
+        private static final long REPLACED_GRACE_NANOS = 200_000_000L;
+
+        private final Consumer<String> onFatal;
+        private @Nullable Endpoint active;
+        private ControlLoop.Timer failOver = ControlLoop.Timer.NONE;
+
+        Feed(Consumer<String> onFatal) {
+            this.onFatal = onFatal;
+        }
+
         @Override
         public long controllerRevision() {
             return lifecycle.controllerRevision();
@@ -269,6 +282,13 @@ public final class Broker {
         @Override
         public void onActiveController(Endpoint controller) {
             lifecycle.onActiveController(controller);
+            if (active != null && !active.equals(controller)) {
+                failOver.cancel();
+                failOver = base.ports
+                        .metadataLoop()
+                        .after(REPLACED_GRACE_NANOS, () -> base.controller.failOverTo(controller));
+            }
+            active = controller;
         }
 
         @Override

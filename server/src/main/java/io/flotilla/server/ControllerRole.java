@@ -73,7 +73,7 @@ final class ControllerRole implements AutoCloseable {
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
     private static final int SUPERSEDED_CHECK_MS = 5_000;
     private static final int TICK_MS = 20;
-    private static final int FEED_TICK_MS = 500;
+    private static final int FEED_TICK_MS = MetadataFeed.TICK_MS;
 
     /**
      * How long the metadata disk must stall before the node reports that it is not ready. Longer than a leader takes to

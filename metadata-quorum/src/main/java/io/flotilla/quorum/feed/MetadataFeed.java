@@ -22,10 +22,13 @@ import org.slf4j.LoggerFactory;
  * Streams metadata to subscribers: deltas from a ring buffer, or a snapshot if the buffer lacks the next delta of a new
  * or slow subscriber. A subscriber that is ahead of this node waits; its revision never goes back.
  *
- * <p>Thread-safe: the work runs on the given executor, which must be serial. Call {@link #tick} about twice a second.
+ * <p>Thread-safe: the work runs on the given executor, which must be serial. Call {@link #tick} every {@link #TICK_MS}.
  * Nothing to close except the subscribers' streams.
  */
 public final class MetadataFeed implements DeltaListener {
+    /** Brokers leave a silent voter after a few ticks, in time to learn of its fencing from another. */
+    public static final int TICK_MS = 100;
+
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);
 
     private final FeedConfig config;

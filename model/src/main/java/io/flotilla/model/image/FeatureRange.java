@@ -95,6 +95,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a broker config holds the rate that a temporary throttle replaced. */
     public static final int SAVED_THROTTLE = 15;
 
+    /** From this level on: brokers expect a progress message on an idle metadata feed every 100 ms. */
+    public static final int FREQUENT_PROGRESS = 15;
+
     /** From this level on: leaders apply {@code compression.type}, and it has a cluster default. */
     public static final int TOPIC_COMPRESSION = 15;
 

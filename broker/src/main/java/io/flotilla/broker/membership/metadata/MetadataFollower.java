@@ -9,6 +9,7 @@ import io.flotilla.broker.membership.metadata.MetadataFeed.ResumePoint;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.retry.Backoff;
 import java.util.LinkedHashMap;
@@ -33,6 +34,12 @@ public final class MetadataFollower {
     /** A healthy voter may send one stale message at the end of an election. */
     private static final int STALE_MESSAGES_MAX = 2;
 
+    /** The idle timeout is counted in checks, so that a pause of this process counts as one. */
+    private static final int IDLE_CHECKS = 10;
+
+    /** Instead, once a voter with {@link FeatureRange#FREQUENT_PROGRESS} has shown that it is up to date. */
+    private static final int IDLE_CHECKS_CAUGHT_UP = 3;
+
     private final ControlLoop loop;
     private final MetadataFeed feed;
     private final FollowerSettings settings;
@@ -53,8 +60,10 @@ public final class MetadataFollower {
     private volatile boolean inOutage;
     /** Increases with every stream, so that late events of earlier streams are ignored. */
     private long generation;
-    /** Whether a message has arrived since the last idle check. */
-    private boolean receivedMessage;
+    /** The whole check intervals since the last message; -1 during the interval in which it arrived. */
+    private int idleChecks;
+
+    private int idleChecksMax;
 
     /** Progress messages in a row that named no controller and were behind the controller's revision. */
     private int staleMessages;
@@ -97,9 +106,10 @@ public final class MetadataFollower {
         long streamGeneration = ++generation;
         MetadataImage image = applied.image();
         assembly = new FeedAssembly(image);
-        receivedMessage = false;
+        idleChecks = 0;
+        idleChecksMax = IDLE_CHECKS;
         staleMessages = 0;
-        timer = loop.after(settings.silenceNanosMax(), () -> checkIdle(streamGeneration));
+        timer = loop.after(settings.silenceNanosMax() / IDLE_CHECKS, () -> checkIdle(streamGeneration));
         stream = feed.open(followed, new ResumePoint(image.historyId(), image.revision()), new MetadataFeed.Sink() {
             @Override
             public void onMessage(FeedMessage message) {
@@ -122,7 +132,7 @@ public final class MetadataFollower {
         if (from != generation) {
             return;
         }
-        receivedMessage = true;
+        idleChecks = -1;
         if (backoff.failures() > 0) {
             LOG.info("Fetching metadata from {}", followed);
             backoff.reset();
@@ -153,6 +163,9 @@ public final class MetadataFollower {
     }
 
     private void progress(Progress progress) {
+        if (applied.image().featureLevel() >= FeatureRange.FREQUENT_PROGRESS) {
+            idleChecksMax = IDLE_CHECKS_CAUGHT_UP;
+        }
         applied.controllerIs(progress.controllerId());
         if (progress.controllerId() >= 0) {
             settings.voters().update(followed, progress.voters());
@@ -172,12 +185,12 @@ public final class MetadataFollower {
         if (of != generation) {
             return;
         }
-        if (!receivedMessage) {
-            failOver("no message received for " + settings.silenceNanosMax() / 1_000_000 + " ms");
+        long intervalNanos = settings.silenceNanosMax() / IDLE_CHECKS;
+        if (++idleChecks >= idleChecksMax) {
+            failOver("no message received for " + idleChecks * intervalNanos / 1_000_000 + " ms");
             return;
         }
-        receivedMessage = false;
-        timer = loop.after(settings.silenceNanosMax(), () -> checkIdle(of));
+        timer = loop.after(intervalNanos, () -> checkIdle(of));
     }
 
     private void closed(long which, FlotillaError reason) {

@@ -18,7 +18,9 @@ import io.flotilla.proto.internal.v1.PartitionProposalResult;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +42,9 @@ public final class GrpcControllerClient implements ControllerClient {
     private final ActiveController active;
     private final int brokerId;
     private final long timeoutMs;
+
+    /** The unary calls in flight, each with its node. Guarded by itself. */
+    private final Map<CompletableFuture<?>, Endpoint> inFlight = new LinkedHashMap<>();
 
     /** @param timeoutMs the timeout of each attempt of the broker's own calls */
     public GrpcControllerClient(GrpcChannels channels, ActiveController active, int brokerId, long timeoutMs) {
@@ -111,7 +116,7 @@ public final class GrpcControllerClient implements ControllerClient {
             Function<P, Optional<io.flotilla.proto.v1.Error>> rejection,
             Function<P, R> result) {
         Endpoint node = active.endpoint();
-        CompletableFuture<R> future = new CompletableFuture<>();
+        CompletableFuture<R> future = track(node);
         runOrFail(future, node, () -> {
             ManagedChannel channel = channels.to(node);
             Futures.addCallback(
@@ -147,6 +152,32 @@ public final class GrpcControllerClient implements ControllerClient {
                     MoreExecutors.directExecutor());
         });
         return future;
+    }
+
+    private <R> CompletableFuture<R> track(Endpoint node) {
+        var call = new CompletableFuture<R>();
+        synchronized (inFlight) {
+            inFlight.put(call, node);
+        }
+        var unused = call.whenComplete((response, failure) -> {
+            synchronized (inFlight) {
+                inFlight.remove(call);
+            }
+        });
+        return call;
+    }
+
+    /** Fails the unary calls to all other nodes as a timeout would, and sends their retries to this one. */
+    public void failOverTo(Endpoint controller) {
+        active.isAt(controller);
+        Map<CompletableFuture<?>, Endpoint> calls;
+        synchronized (inFlight) {
+            calls = new LinkedHashMap<>(inFlight);
+        }
+        calls.values().removeIf(controller::equals);
+        calls.forEach((call, node) -> call.completeExceptionally(FlotillaError.unknown(
+                        ErrorCode.REQUEST_TIMED_OUT, "the controller at " + node + " was replaced before it responded")
+                .exception()));
     }
 
     /**

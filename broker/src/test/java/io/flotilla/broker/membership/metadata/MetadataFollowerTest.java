@@ -21,6 +21,7 @@ import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
@@ -163,6 +164,28 @@ class MetadataFollowerTest {
         assertThat(feed.latest().node).isEqualTo(node(3));
         assertThat(feed.latest().from).isEqualTo(new ResumePoint("h1", 40));
         assertThat(applied.image().revision()).isEqualTo(40);
+    }
+
+    @Test
+    void silentVoterIsLeftBeforeItCanBeFenced() {
+        followFrom(threeBrokers().withFeatureLevel(FeatureRange.FREQUENT_PROGRESS));
+        for (int i = 0; i < 10; i++) {
+            feed.latest().sends(new Progress(3, 2, "node2:9093", Map.of()));
+            loop.pass(500);
+        }
+        assertThat(feed.opened).hasSize(1);
+
+        loop.pass(350);
+        assertThat(feed.latest().node).isEqualTo(node(2));
+    }
+
+    @Test
+    void voterOfAnOlderReleaseGetsTheWholeTimeout() {
+        followFrom(threeBrokers().withFeatureLevel(FeatureRange.FREQUENT_PROGRESS - 1));
+        feed.latest().sends(new Progress(3, 2, "node2:9093", Map.of()));
+        loop.pass(SILENCE_MS);
+
+        assertThat(feed.opened).hasSize(1);
     }
 
     @Test

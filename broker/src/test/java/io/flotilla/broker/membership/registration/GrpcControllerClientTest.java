@@ -7,6 +7,7 @@ import static io.flotilla.broker.membership.metadata.Cluster.run;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.util.concurrent.SettableFuture;
 import io.flotilla.broker.membership.registration.ControllerClient.Heartbeat;
 import io.flotilla.broker.membership.registration.ControllerClient.HeartbeatResult;
 import io.flotilla.broker.membership.registration.ControllerClient.HeartbeatSink;
@@ -135,6 +136,19 @@ class GrpcControllerClientTest {
     void close() {
         channels.close();
         quorum.close();
+    }
+
+    @Test
+    void failoverEndsOnlyTheCallsToTheReplacedController() {
+        var unanswered = client.attemptOn(
+                channel -> SettableFuture.create(), response -> Optional.empty(), response -> response);
+        client.failOverTo(active.endpoint());
+        assertThat(unanswered).isNotDone();
+
+        client.failOverTo(quorum.endpoints().get(2));
+
+        assertThat(failure(unanswered).outcome()).isEqualTo(Outcome.UNKNOWN);
+        assertThat(active.endpoint()).isEqualTo(quorum.endpoints().get(2));
     }
 
     @Test

@@ -39,7 +39,7 @@ import java.util.function.Supplier;
 final class ControllerWiring {
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
     private static final long TICK_NANOS = 20 * World.MS;
-    private static final long FEED_TICK_NANOS = 500 * World.MS;
+    private static final long FEED_TICK_NANOS = MetadataFeed.TICK_MS * World.MS;
     private static final long SESSION_MS = 3_000;
 
     private final ActiveController active;
