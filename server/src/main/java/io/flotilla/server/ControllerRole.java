@@ -97,7 +97,12 @@ final class ControllerRole implements AutoCloseable {
                     "quorum_disk_stalled",
                     "1 while the metadata disk of this controller is stalled.",
                     raft.diskStalledMs() > 0 ? 1 : 0);
-            return List.of(cluster, elections, disk);
+            MetricGroup probes = readings -> readings.gauge(
+                    "broker_probe_timeout_seconds",
+                    "The longest silence that this controller currently allows a broker.",
+                    Map.of(),
+                    active.probeTimeoutNanos() / 1e9);
+            return List.of(cluster, elections, disk, probes);
         }
     }
 
@@ -150,7 +155,8 @@ final class ControllerRole implements AutoCloseable {
                         hints,
                         UUID::randomUUID,
                         commands::resign),
-                settings(config));
+                settings(config),
+                config.nodeId());
         Supplier<Map<Integer, String>> voters = () -> hints.endpoints(voterIds(raft));
         MetadataFeed feed = new MetadataFeed(FeedConfig.DEFAULT, feedLoop, () -> activeIfReady(raft, hints), voters);
         DecisionLog decisions = new DecisionLog();
@@ -173,8 +179,8 @@ final class ControllerRole implements AutoCloseable {
                 () -> pool.execute(check), SUPERSEDED_CHECK_MS, SUPERSEDED_CHECK_MS, TimeUnit.MILLISECONDS);
         commands.attach(member);
         controllerLoop.scheduleWithFixedDelay(active::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
-        LeaderFailureDetector leaderDetector =
-                new LeaderFailureDetector(clock, hints, new LocalCandidate(member), prober, security::openChannel);
+        var leaderDetector = new LeaderFailureDetector(
+                clock, hints, new LocalCandidate(member, active), prober, security::openChannel);
         schedule(leaderDetector, threads);
         feedLoop.scheduleWithFixedDelay(feed::tick, FEED_TICK_MS, FEED_TICK_MS, TimeUnit.MILLISECONDS);
         QuorumDescription description = new QuorumDescription(config.nodeId(), metadata, member::status, hints);
@@ -221,7 +227,9 @@ final class ControllerRole implements AutoCloseable {
     private static ControllerSettings settings(NodeConfig config) {
         return new ControllerSettings(
                 config.clusterId(),
-                LivenessConfig.ofSessionMs(config.replication().sessionTimeoutMs()),
+                LivenessConfig.ofMs(
+                        config.replication().sessionTimeoutMs(),
+                        config.replication().probeTimeoutMs()),
                 new StaticConfigs(config).forController(),
                 new LeaderBalancing(
                         config.balancing().enabled(),
@@ -275,7 +283,8 @@ final class ControllerRole implements AutoCloseable {
     }
 
     /** Lets the failure detector start an election on this node. */
-    private record LocalCandidate(MetadataRaft member) implements LeaderFailureDetector.Candidate {
+    private record LocalCandidate(MetadataRaft member, ActiveController active)
+            implements LeaderFailureDetector.Candidate {
         @Override
         public boolean isFollower() {
             return member.isVoter() && !member.isLeader();
@@ -289,6 +298,16 @@ final class ControllerRole implements AutoCloseable {
         @Override
         public boolean startElection(int leader) {
             return member.startElection(leader);
+        }
+
+        @Override
+        public boolean isSilent(int leader) {
+            return active.suspects(leader);
+        }
+
+        @Override
+        public boolean startPreVote(int leader) {
+            return member.startPreVote(leader);
         }
     }
 

@@ -48,13 +48,13 @@ final class BrokerSession {
 
     void onHeartbeat(long nowNanos) {
         lastHeartbeatNanos = nowNanos;
+        countedAsProbed = false;
         clearSuspicion();
     }
 
     void clearSuspicion() {
         suspicion = Suspicion.NONE;
         firstProbeFailed = false;
-        countedAsProbed = false;
     }
 
     void suspect(long probeAt) {

@@ -15,9 +15,9 @@ import java.util.TreeMap;
 
 /**
  * The sessions of all registered brokers during one controller term. It takes events and the time, and {@link #due}
- * returns the probes and fencings to carry out. A false suspicion causes a leader change, never data loss. Failed
- * probes can fence only a minority of brokers per session timeout, so a controller with a faulty network cannot fence
- * them all.
+ * returns the probes and fencings to carry out. A false suspicion causes a leader change, but loses no committed
+ * record. Failed or unanswered probes can fence only a minority of brokers per session timeout, so a controller with a
+ * faulty network cannot fence them all.
  *
  * <p>Owned by the active controller's loop. Nothing to close.
  */
@@ -27,12 +27,16 @@ public final class BrokerSessions {
     /** When brokers were fenced by probe within the last session timeout, oldest first. */
     private final Deque<Long> fencedByProbeNanos = new ArrayDeque<>();
 
+    /** Until then sessions last twice as long, because most brokers were silent at once. */
+    private long extendedUntilNanos;
+
     /**
      * Starts a full session for every broker. An unfenced broker is probed unless it sends a heartbeat within the grace
      * period.
      */
     public BrokerSessions(LivenessConfig config, Collection<BrokerRegistration> brokers, long nowNanos) {
         this.config = config;
+        this.extendedUntilNanos = nowNanos;
         for (BrokerRegistration broker : brokers) {
             BrokerSession session = session(broker, nowNanos);
             if (!broker.fenced()) {
@@ -126,19 +130,44 @@ public final class BrokerSessions {
 
     /** Returns the actions that are due, each once. A fencing that has not taken effect is returned again later. */
     public List<LivenessAction> due(long nowNanos) {
+        return due(Map.of(), nowNanos);
+    }
+
+    /** As {@link #due(long)}, and also fences the given {@link SilenceDetector#suspects}. */
+    public List<LivenessAction> due(Map<Integer, Long> suspects, long nowNanos) {
+        if (config.probesPeriodically() && mostAreSilent(nowNanos)) {
+            // Outlasts the silence, because the brokers do not all return at the same moment.
+            extendedUntilNanos = nowNanos + config.sessionNanos() / 2;
+        }
         List<LivenessAction> actions = new ArrayList<>();
         while (!fencedByProbeNanos.isEmpty() && nowNanos - fencedByProbeNanos.getFirst() >= config.sessionNanos()) {
             fencedByProbeNanos.removeFirst();
         }
         for (BrokerSession session : sessions.values()) {
             if (!session.fenced) {
-                due(session, nowNanos, actions);
+                due(session, suspects, nowNanos, actions);
             }
         }
         return actions;
     }
 
-    private void due(BrokerSession session, long nowNanos, List<LivenessAction> actions) {
+    /** Several brokers, and more than half, more likely share a network fault or an overload than have all failed. */
+    private boolean mostAreSilent(long nowNanos) {
+        int unfenced = 0;
+        int silent = 0;
+        for (BrokerSession session : sessions.values()) {
+            if (!session.fenced) {
+                unfenced++;
+                if (session.suspicion != Suspicion.CONFIRMED
+                        && nowNanos - session.lastHeartbeatNanos > config.sessionNanos() / 2) {
+                    silent++;
+                }
+            }
+        }
+        return silent > 1 && 2 * silent > unfenced;
+    }
+
+    private void due(BrokerSession session, Map<Integer, Long> suspects, long nowNanos, List<LivenessAction> actions) {
         if (session.suspicion == Suspicion.WAITING && nowNanos - session.probeAtNanos >= 0) {
             session.suspicion = Suspicion.PROBING;
             actions.add(new Probe(session.brokerId, session.brokerEpoch));
@@ -146,21 +175,29 @@ public final class BrokerSessions {
         if (nowNanos - session.fenceAtNanos < 0) {
             return;
         }
-        if (nowNanos - session.lastHeartbeatNanos >= config.sessionNanos()) {
-            fence(session, "it was silent for " + config.sessionNanos() / 1_000_000 + " ms", nowNanos, actions);
+        boolean extended = nowNanos - extendedUntilNanos < 0 && session.suspicion != Suspicion.CONFIRMED;
+        long sessionNanos = (extended ? 2 : 1) * config.sessionNanos();
+        Long probeTimeoutNanos = suspects.get(session.brokerId);
+        if (nowNanos - session.lastHeartbeatNanos >= sessionNanos) {
+            fence(session, "it was silent for " + sessionNanos / 1_000_000 + " ms", nowNanos, actions);
         } else if (session.suspicion == Suspicion.CONFIRMED && session.mayStop) {
             fence(session, session.finding, nowNanos, actions);
-        } else if (session.suspicion == Suspicion.CONFIRMED && minorityLeft(session)) {
-            if (!session.countedAsProbed) {
-                session.countedAsProbed = true;
-                fencedByProbeNanos.addLast(nowNanos);
-            }
+        } else if (session.suspicion == Suspicion.CONFIRMED && admitToMinority(session, nowNanos)) {
             fence(session, "its heartbeat stream is closed and " + session.finding, nowNanos, actions);
+        } else if (probeTimeoutNanos != null && admitToMinority(session, nowNanos)) {
+            String reason = "it answered no probe and sent no heartbeat for " + probeTimeoutNanos / 1_000_000
+                    + " ms (broker.probe.timeout.ms)";
+            fence(session, reason, nowNanos, actions);
         }
     }
 
-    private boolean minorityLeft(BrokerSession session) {
-        return session.countedAsProbed || fencedByProbeNanos.size() < (sessions.size() - 1) / 2;
+    /** Counts the broker towards the limit on fencing by probe. Returns false if that is reached. */
+    private boolean admitToMinority(BrokerSession session, long nowNanos) {
+        if (!session.countedAsProbed && fencedByProbeNanos.size() < (sessions.size() - 1) / 2) {
+            session.countedAsProbed = true;
+            fencedByProbeNanos.addLast(nowNanos);
+        }
+        return session.countedAsProbed;
     }
 
     private void fence(BrokerSession session, String reason, long nowNanos, List<LivenessAction> actions) {

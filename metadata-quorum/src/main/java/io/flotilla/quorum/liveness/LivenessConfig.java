@@ -8,9 +8,15 @@ package io.flotilla.quorum.liveness;
  * @param secondProbeNanos interval between the two probes that confirm a dead process
  * @param nextProbeNanos interval after an inconclusive probe, repeated until the broker's stream opens
  * @param repeatNanos a proposed fencing is retried if it has not been applied after this long
+ * @param probeTimeoutNanos the shortest timeout of {@link SilenceDetector}; 0 disables periodic probes
  */
 public record LivenessConfig(
-        long sessionNanos, long graceNanos, long secondProbeNanos, long nextProbeNanos, long repeatNanos) {
+        long sessionNanos,
+        long graceNanos,
+        long secondProbeNanos,
+        long nextProbeNanos,
+        long repeatNanos,
+        long probeTimeoutNanos) {
     private static final long MS = 1_000_000;
 
     public LivenessConfig {
@@ -19,8 +25,18 @@ public record LivenessConfig(
         }
     }
 
-    /** The given session timeout, with the other defaults from docs/design/controller.md, "Failure detection". */
+    /** Without periodic probes. */
     public static LivenessConfig ofSessionMs(long sessionMs) {
-        return new LivenessConfig(sessionMs * MS, 100 * MS, 50 * MS, 200 * MS, 500 * MS);
+        return ofMs(sessionMs, 0);
+    }
+
+    /** The given timeouts, with the other defaults from docs/design/controller.md, "Failure detection". */
+    public static LivenessConfig ofMs(long sessionMs, long probeTimeoutMs) {
+        return new LivenessConfig(sessionMs * MS, 100 * MS, 50 * MS, 200 * MS, 500 * MS, probeTimeoutMs * MS);
+    }
+
+    /** If not, a broker that is merely silent is fenced after exactly one session timeout. */
+    public boolean probesPeriodically() {
+        return probeTimeoutNanos > 0;
     }
 }

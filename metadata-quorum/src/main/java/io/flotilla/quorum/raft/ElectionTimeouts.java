@@ -3,7 +3,9 @@ package io.flotilla.quorum.raft;
 import io.flotilla.quorum.liveness.ElectionBackoff;
 import io.flotilla.quorum.liveness.ElectionBackoff.State;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
@@ -23,25 +25,53 @@ final class ElectionTimeouts implements DivisionProperties {
 
     private final RaftServer.Division division;
     private final DivisionProperties configured;
+    private final Method changeToCandidate;
     private @Nullable ElectionBackoff backoff;
     private volatile int factor = 1;
 
-    private ElectionTimeouts(RaftServer.Division division) {
+    private ElectionTimeouts(RaftServer.Division division) throws NoSuchMethodException {
         this.division = division;
         this.configured = division.properties();
+        this.changeToCandidate = division.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
+        changeToCandidate.setAccessible(true);
     }
 
     /** Call before the division starts. Ratis has no API to change its timeouts, so this replaces a private field. */
     static ElectionTimeouts install(RaftServer.Division division) {
-        ElectionTimeouts timeouts = new ElectionTimeouts(division);
         try {
+            ElectionTimeouts timeouts = new ElectionTimeouts(division);
             Field field = division.getClass().getDeclaredField("divisionProperties");
             field.setAccessible(true);
             field.set(division, timeouts);
+            return timeouts;
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("Unsupported Ratis version: cannot install the election backoff", e);
         }
-        return timeouts;
+    }
+
+    /**
+     * Ends a follower's election timeout now, if its lower bound has passed and no backoff applies. Ratis itself checks
+     * only once per timeout, so it can take twice the upper bound, and its API starts no election with a pre-vote.
+     */
+    boolean expire(RaftPeerId leader) {
+        synchronized (division) { // as Ratis's own timer does
+            DivisionInfo info = division.getInfo();
+            if (factor > 1 || !info.isAlive() || !info.isFollower() || !leader.equals(info.getLeaderId())) {
+                return false;
+            }
+            var follower = info.getRoleInfoProto().getFollowerInfo();
+            if (follower.getOutstandingOp() > 0
+                    || follower.getLeaderInfo().getLastRpcElapsedTimeMs() < minRpcTimeoutMs()) {
+                return false;
+            }
+            try {
+                changeToCandidate.invoke(division, false);
+                return true;
+            } catch (ReflectiveOperationException e) {
+                LOG.warn("Cannot start an election before the election timeout", e);
+                return false;
+            }
+        }
     }
 
     /** Timer thread only. */

@@ -187,6 +187,14 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return node.startElection(leader);
     }
 
+    /**
+     * Starts an election with a pre-vote, and returns true, if this node follows {@code leader} and has not heard from
+     * it for the lower bound of the election timeout. Blocks while Ratis holds its lock.
+     */
+    public boolean startPreVote(int leader) {
+        return node.startPreVote(leader);
+    }
+
     /** The number of voters with a smaller id than this one, not counting the failed leader. */
     public int electionRank(int leader) {
         int self = node.id();

@@ -307,6 +307,10 @@ final class RaftNode {
         }
     }
 
+    boolean startPreVote(int silentLeader) {
+        return timeouts.expire(Peers.id(silentLeader));
+    }
+
     private StartLeaderElectionRequestProto electionRequest(int leader, TermIndex last) {
         return StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(RaftRpcRequestProto.newBuilder()

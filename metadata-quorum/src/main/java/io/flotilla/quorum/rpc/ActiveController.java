@@ -32,7 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The leader-only part of the controller: broker sessions, probes and the commands that they trigger. Its state lasts
- * for one term, and its commands carry the term so that delayed ones are rejected.
+ * for one term, and its commands carry the term so that delayed ones are rejected. Only the periodic probes run on
+ * every voter.
  *
  * <p>Thread-safe: the work runs on a serial loop. The process calls {@link #tick} about every 20 ms, and closes this
  * before the server that carries the heartbeat streams.
@@ -44,6 +45,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     private final Ports ports;
     private final ControllerSettings settings;
     private final ControllerReachability reachability;
+    private final BrokerMonitor monitor;
     /** Updated on each tick. */
     private volatile long appliedByAll = Long.MAX_VALUE;
 
@@ -72,10 +74,11 @@ public final class ActiveController implements LeadershipListener, DeltaListener
             Supplier<UUID> ids,
             BooleanSupplier resign) {}
 
-    public ActiveController(Ports ports, ControllerSettings settings) {
+    public ActiveController(Ports ports, ControllerSettings settings, int nodeId) {
         this.ports = ports;
         this.settings = settings;
         this.reachability = new ControllerReachability(settings.liveness());
+        this.monitor = new BrokerMonitor(ports, settings.liveness(), nodeId);
     }
 
     @Override
@@ -87,7 +90,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
                         "this node is the active controller of term {}, at revision {}",
                         newTerm,
                         ports.metadata().image().revision());
-                term = new ControllerTerm(ports, settings, newTerm, reachability);
+                term = new ControllerTerm(ports, settings, newTerm, reachability, monitor.detector());
                 term.tick();
             }
         });
@@ -132,6 +135,9 @@ public final class ActiveController implements LeadershipListener, DeltaListener
                 prepared = true;
                 ports.prober().prepare();
             }
+            if (!closed) {
+                monitor.tick();
+            }
             if (term != null) {
                 term.tick();
             }
@@ -147,6 +153,16 @@ public final class ActiveController implements LeadershipListener, DeltaListener
         return appliedByAll;
     }
 
+    /** Whether the broker on that node has exceeded this voter's probe timeout. Thread-safe. */
+    public boolean suspects(int nodeId) {
+        return monitor.suspects(nodeId);
+    }
+
+    /** This voter's longest current probe timeout, or the session timeout if it probes no broker. Thread-safe. */
+    public long probeTimeoutNanos() {
+        return monitor.timeoutNanos();
+    }
+
     /**
      * The listener gets the id and revision of a broker whose heartbeat is ahead of this node's metadata. It runs on
      * the loop and must not block.
@@ -160,6 +176,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     public void close() {
         onLoop(() -> {
             closed = true;
+            monitor.close();
             endTerm("this controller is shutting down");
         });
     }
@@ -223,6 +240,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     }
 
     private void changed() {
+        monitor.changed();
         if (term != null) {
             term.changed();
         }

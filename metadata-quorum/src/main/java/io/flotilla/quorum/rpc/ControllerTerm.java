@@ -19,14 +19,17 @@ import io.flotilla.quorum.command.ImageDigest;
 import io.flotilla.quorum.command.admin.AutoBalancer;
 import io.flotilla.quorum.command.admin.LeaderBalancer;
 import io.flotilla.quorum.command.broker.DegradedBrokers;
+import io.flotilla.quorum.command.broker.FenceBrokers;
 import io.flotilla.quorum.liveness.BrokerSessions;
 import io.flotilla.quorum.liveness.ControllerReachability;
 import io.flotilla.quorum.liveness.LivenessAction;
 import io.flotilla.quorum.liveness.LivenessAction.Fence;
 import io.flotilla.quorum.liveness.LivenessAction.Probe;
+import io.flotilla.quorum.liveness.SilenceDetector;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -55,6 +58,7 @@ final class ControllerTerm {
     private final BrokerSessions sessions;
     private final BrokerStreams streams;
     private final ControllerReachability reachability;
+    private final SilenceDetector silence;
     /** The purposes of the plans and commands in flight, so that none runs twice concurrently. */
     private final Set<String> inProgress = new TreeSet<>();
 
@@ -69,7 +73,11 @@ final class ControllerTerm {
     private boolean ended;
 
     ControllerTerm(
-            ActiveController.Ports ports, ControllerSettings settings, long term, ControllerReachability reachability) {
+            ActiveController.Ports ports,
+            ControllerSettings settings,
+            long term,
+            ControllerReachability reachability,
+            SilenceDetector silence) {
         this.ports = ports;
         this.settings = settings;
         this.term = term;
@@ -85,6 +93,7 @@ final class ControllerTerm {
         this.leaderBalancer = new LeaderBalancer(
                 settings.balancing().imbalancePercentMax(), settings.balancing().intervalSeconds(), balanceAtNanos);
         this.reachability = reachability;
+        this.silence = silence;
         reachability.brokers(image().brokers().byId().keySet(), tickedAtNanos);
         reachability.reset(tickedAtNanos);
     }
@@ -113,7 +122,7 @@ final class ControllerTerm {
             healthCheckAtNanos = now + settings.liveness().repeatNanos();
             checkHealth();
         }
-        for (LivenessAction action : sessions.due(now)) {
+        for (LivenessAction action : sessions.due(silentBrokers(now), now)) {
             if (action instanceof Probe probe) {
                 probe(probe);
             } else if (action instanceof Fence suspect) {
@@ -177,6 +186,20 @@ final class ControllerTerm {
             return; // the election could undo a failover
         }
         submit(MOVES, command);
+    }
+
+    /** The suspects that may be fenced before their sessions expire. A mistake must not cause an unclean election. */
+    private Map<Integer, Long> silentBrokers(long nowNanos) {
+        Map<Integer, Long> silent = new TreeMap<>();
+        silence.suspects(nowNanos).forEach((id, timeoutNanos) -> {
+            if (FenceBrokers.risksUncleanElection(image(), id, other -> silence.isResponsive(other, nowNanos))) {
+                LOG.info("Broker {} is silent, but keeps its session: fencing could cause an unclean election", id);
+                silence.exempt(id, nowNanos);
+            } else {
+                silent.put(id, timeoutNanos);
+            }
+        });
+        return silent;
     }
 
     private void replaceLeaders(int broker, ReplaceLeadersCommand command) {
@@ -350,6 +373,7 @@ final class ControllerTerm {
                 request.getAppliedRevision(),
                 ports.clock().nanos());
         if (known) {
+            silence.heartbeat(request.getBrokerId(), ports.clock().nanos());
             streams.onHeartbeat(call, request);
         } else {
             streams.rejectUnknownEpoch(call, request);

@@ -16,11 +16,12 @@ import io.grpc.ManagedChannel;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes over gRPC, each time on a new channel: an existing one may have stale state or be in reconnect backoff.
+ * Probes over gRPC. A single probe uses a new channel: an existing one may have stale state or be in reconnect backoff.
  * Thread-safe; nothing to close.
  */
 public final class GrpcProber implements Prober {
@@ -63,13 +64,15 @@ public final class GrpcProber implements Prober {
 
     @Override
     public CompletableFuture<ProbeResult> probe(BrokerRegistration broker) {
+        return broker.listener(BrokerRegistration.INTERNAL_LISTENER)
+                .map(endpoint -> probe(broker, callback -> send(endpoint, callback)))
+                .orElse(CompletableFuture.completedFuture(ProbeResult.NO_RESPONSE));
+    }
+
+    private static CompletableFuture<ProbeResult> probe(
+            BrokerRegistration broker, Consumer<FutureCallback<WhoAreYouResponse>> send) {
         CompletableFuture<ProbeResult> result = new CompletableFuture<>();
-        Optional<Endpoint> endpoint = broker.listener(BrokerRegistration.INTERNAL_LISTENER);
-        if (endpoint.isEmpty()) {
-            result.complete(ProbeResult.NO_RESPONSE);
-            return result;
-        }
-        send(endpoint.get(), new FutureCallback<>() {
+        send.accept(new FutureCallback<>() {
             @Override
             public void onSuccess(@Nullable WhoAreYouResponse response) {
                 result.complete(toResult(broker, response));
@@ -81,6 +84,29 @@ public final class GrpcProber implements Prober {
             }
         });
         return result;
+    }
+
+    @Override
+    public Connection connect(BrokerRegistration broker) {
+        Optional<Endpoint> endpoint = broker.listener(BrokerRegistration.INTERNAL_LISTENER);
+        if (endpoint.isEmpty()) {
+            return Prober.super.connect(broker);
+        }
+        ManagedChannel channel = channels.apply(endpoint.get());
+        var stub = ProbeServiceGrpc.newFutureStub(channel);
+        return new Connection() {
+            @Override
+            public CompletableFuture<ProbeResult> probe() {
+                var response = stub.whoAreYou(WhoAreYouRequest.getDefaultInstance());
+                return GrpcProber.probe(
+                        broker, callback -> Futures.addCallback(response, callback, MoreExecutors.directExecutor()));
+            }
+
+            @Override
+            public void close() {
+                channel.shutdownNow();
+            }
+        };
     }
 
     /** Whether a connection to the endpoint is refused now; never fails. */

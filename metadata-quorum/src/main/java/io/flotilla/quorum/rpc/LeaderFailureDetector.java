@@ -17,6 +17,8 @@ import org.slf4j.LoggerFactory;
  * brokers: a closed connection, then two refused ones. The voters then start elections, staggered by node id. Safety
  * does not depend on it: a false positive costs one term, and the election timeout covers the other failures.
  *
+ * <p>A leader whose broker has fallen silent may be alive for the other voters, so that election has a pre-vote.
+ *
  * <p>A single thread calls {@link #tick}. Any thread may close it, before the quorum is closed.
  */
 public final class LeaderFailureDetector implements AutoCloseable {
@@ -44,6 +46,12 @@ public final class LeaderFailureDetector implements AutoCloseable {
 
         /** Starts an election unless the leader has changed, and returns whether it did. */
         boolean startElection(int leader);
+
+        /** Whether the leader's node is also a broker, and has exceeded this voter's probe timeout. */
+        boolean isSilent(int leader);
+
+        /** Starts an election with a pre-vote if Raft has not heard from the leader either; returns whether it did. */
+        boolean startPreVote(int leader);
     }
 
     /** Opens the monitored connection, and probes whether an endpoint refuses connections. */
@@ -91,6 +99,8 @@ public final class LeaderFailureDetector implements AutoCloseable {
         private final Endpoint endpoint;
         private final MonitoredConnection connection;
 
+        private boolean silent;
+        private long preVoteAtNanos;
         private boolean wasUp;
         private boolean suspected;
         private int probesLeft;
@@ -120,6 +130,22 @@ public final class LeaderFailureDetector implements AutoCloseable {
         }
         if (target.suspected) {
             advance(target);
+        }
+        checkSilence(target);
+    }
+
+    private void checkSilence(MonitoredLeader target) {
+        int leader = target.leader.nodeId();
+        boolean wasSilent = target.silent;
+        target.silent = candidate.isSilent(leader);
+        if (target.silent && !wasSilent) {
+            target.preVoteAtNanos = clock.nanos() + candidate.electionRank(leader) * RANK_DELAY_NANOS;
+        }
+        if (target.silent && clock.nanos() - target.preVoteAtNanos >= 0) {
+            target.preVoteAtNanos = clock.nanos() + RANK_DELAY_NANOS;
+            if (candidate.startPreVote(leader)) {
+                LOG.info("node {}, the active controller, answers no probes; starting an election", leader);
+            }
         }
     }
 

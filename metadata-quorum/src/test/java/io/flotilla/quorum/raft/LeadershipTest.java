@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +91,9 @@ class LeadershipTest {
             assertThat(others.get(1).raft().startElection(others.get(0).id()))
                     .as("the given node is not the leader")
                     .isFalse();
+            assertThat(others.get(1).raft().startPreVote(old.id()))
+                    .as("the configured election timeout has not passed")
+                    .isFalse();
             assertThat(old.raft().startElection(old.id()))
                     .as("the leader itself")
                     .isFalse();
@@ -102,6 +106,30 @@ class LeadershipTest {
                     .as("another one leads by now")
                     .isFalse();
             assertThat(others.get(1).apply("b")).isEqualTo("2");
+        }
+    }
+
+    @Test
+    void preVoteOfAnIsolatedFollowerStartsNoTerm() throws Exception {
+        try (Quorum quorum = Quorum.of(3, directory);
+                NetworkFaults network = new NetworkFaults()) {
+            var started = new AtomicBoolean();
+            for (int attempt = 0; attempt < 10 && !started.get(); attempt++) { // Ratis's own timer may be first
+                network.heal();
+                int leader = quorum.leader().id();
+                MetadataRaft follower = quorum.followers().get(0).raft();
+                Await.until("it follows", follower::isReady);
+                network.isolate(follower.nodeId());
+                long term = follower.status().term();
+
+                Await.until("it has campaigned", () -> {
+                    started.compareAndSet(false, follower.startPreVote(leader));
+                    return follower.leader().isEmpty();
+                });
+
+                assertThat(follower.status().term()).isEqualTo(term);
+            }
+            assertThat(started).isTrue();
         }
     }
 

@@ -53,6 +53,9 @@ final class ControllerNode implements AutoCloseable {
     Executor planners = Runnable::run;
     int resignations;
 
+    /** By broker id, the result of all its probes, in place of {@link #probes}. */
+    final Map<Integer, CompletableFuture<ProbeResult>> pendingProbes = new TreeMap<>();
+
     final List<Integer> probed = new ArrayList<>();
     final CommittedMetadata metadata = new CommittedMetadata();
     final ActiveController active;
@@ -67,6 +70,10 @@ final class ControllerNode implements AutoCloseable {
     private long nowNanos;
 
     ControllerNode() throws IOException {
+        this(LivenessConfig.ofSessionMs(3000));
+    }
+
+    ControllerNode(LivenessConfig liveness) throws IOException {
         ControllerHints hints =
                 new ControllerHints(Map.of(2, new Endpoint("two", 9093)), metadata::image, () -> leader);
         TestLoop loop = new TestLoop();
@@ -83,8 +90,8 @@ final class ControllerNode implements AutoCloseable {
                         hints,
                         this::id,
                         this::resign),
-                new ControllerSettings(
-                        "c1", LivenessConfig.ofSessionMs(3000), Map.of(), new LeaderBalancing(true, 1, 10)));
+                new ControllerSettings("c1", liveness, Map.of(), new LeaderBalancing(true, 1, 10)),
+                NODE);
         feed = new MetadataFeed(FeedConfig.DEFAULT, loop, hints, Map::of);
         metadata.follow(feed);
         metadata.follow(active);
@@ -200,7 +207,9 @@ final class ControllerNode implements AutoCloseable {
 
     private CompletableFuture<ProbeResult> probe(BrokerRegistration broker) {
         probed.add(broker.brokerId());
-        return CompletableFuture.completedFuture(probes.getOrDefault(broker.brokerId(), ProbeResult.NO_RESPONSE));
+        return pendingProbes.getOrDefault(
+                broker.brokerId(),
+                CompletableFuture.completedFuture(probes.getOrDefault(broker.brokerId(), ProbeResult.NO_RESPONSE)));
     }
 
     private QuorumStatus status() {

@@ -158,7 +158,8 @@ class ControllerOnRaftTest {
             ActiveController active = new ActiveController(
                     new ActiveController.Ports(
                             loop, loop, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign),
-                    new ControllerSettings("", LivenessConfig.ofSessionMs(3000), Map.of()));
+                    new ControllerSettings("", LivenessConfig.ofSessionMs(3000), Map.of()),
+                    1);
             metadata.follow(active);
             metadata.follow(new DeltaListener() {
                 @Override

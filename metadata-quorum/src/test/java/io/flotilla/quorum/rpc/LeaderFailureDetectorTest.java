@@ -22,6 +22,8 @@ class LeaderFailureDetectorTest implements Clock, LeaderFailureDetector.Candidat
     private boolean up = true;
     private boolean refuses;
     private int rank;
+    private boolean silent;
+    private int preVotes;
     private int probes;
     private final List<String> connectionEvents = new ArrayList<>();
     private final List<Integer> elections = new ArrayList<>();
@@ -157,6 +159,33 @@ class LeaderFailureDetectorTest implements Clock, LeaderFailureDetector.Candidat
         pass(1_000);
         assertThat(connectionEvents).containsExactly("opened 127.0.0.1:9093", "closed 127.0.0.1:9093");
         assertThat(probes).isZero();
+    }
+
+    @Test
+    void silentLeaderCausesOnlyPreVotesInTheOrderOfRank() {
+        rank = 1;
+        pass(1_000);
+        silent = true;
+        pass(190);
+        assertThat(preVotes).isZero();
+        pass(100);
+        assertThat(preVotes).isOne();
+
+        silent = false;
+        pass(1_000);
+        assertThat(preVotes).isOne();
+        assertThat(elections).isEmpty();
+    }
+
+    @Override
+    public boolean isSilent(int node) {
+        return silent;
+    }
+
+    @Override
+    public boolean startPreVote(int silentLeader) {
+        preVotes++;
+        return true;
     }
 
     @Override

@@ -54,6 +54,7 @@ public record NodeConfig(
 
     static final String RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
+    private static final int PROBE_TIMEOUT_MS_MIN = 200;
     private static final String HIDDEN = "[hidden]";
     private static final String METADATA_FOLDER = "__metadata";
 
@@ -130,10 +131,15 @@ public record NodeConfig(
      */
     public record Scrub(int bytesPerSecond, int intervalMs) {}
 
-    /** The settings of broker liveness and replication. */
+    /**
+     * The settings of broker liveness and replication.
+     *
+     * @param probeTimeoutMs below the session timeout; 0 if only that applies
+     */
     public record Replication(
             int replicaLagTimeMaxMs,
             int sessionTimeoutMs,
+            int probeTimeoutMs,
             int heartbeatIntervalMs,
             boolean controlledShutdown,
             boolean followerFetching) {}
@@ -230,6 +236,7 @@ public record NodeConfig(
                 new Replication(
                         properties.number(ServerKey.REPLICA_LAG_TIME_MAX_MS),
                         properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS),
+                        probeTimeoutMs(properties),
                         properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS),
                         properties.flag(ServerKey.CONTROLLED_SHUTDOWN_ENABLE),
                         !properties.text(ServerKey.REPLICA_SELECTOR_CLASS).isEmpty()),
@@ -310,6 +317,14 @@ public record NodeConfig(
                 .resolve(METADATA_FOLDER);
     }
 
+    /** A configured session timeout states which pauses to tolerate, so the default does not undercut it. */
+    private static int probeTimeoutMs(ServerProperties properties) {
+        return properties.isGiven(ServerKey.BROKER_SESSION_TIMEOUT_MS)
+                        && !properties.isGiven(ServerKey.BROKER_PROBE_TIMEOUT_MS)
+                ? 0
+                : properties.number(ServerKey.BROKER_PROBE_TIMEOUT_MS);
+    }
+
     private static void timing(ServerProperties properties, List<String> problems) {
         int session = properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS);
         int heartbeat = properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS);
@@ -317,6 +332,13 @@ public record NodeConfig(
                 && heartbeat * 2L > session) {
             problems.add("broker.heartbeat.interval.ms=" + heartbeat + " must be at most half of "
                     + "broker.session.timeout.ms=" + session + ", or a healthy broker could be fenced");
+        }
+        int probe = probeTimeoutMs(properties);
+        if (properties.isValid(ServerKey.BROKER_SESSION_TIMEOUT_MS, ServerKey.BROKER_PROBE_TIMEOUT_MS)
+                && probe != 0
+                && (probe < PROBE_TIMEOUT_MS_MIN || probe >= session)) {
+            problems.add("broker.probe.timeout.ms=" + probe + " must be at least " + PROBE_TIMEOUT_MS_MIN
+                    + " and below broker.session.timeout.ms=" + session + ", or 0 to disable it");
         }
     }
 

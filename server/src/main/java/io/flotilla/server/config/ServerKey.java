@@ -447,6 +447,12 @@ public enum ServerKey {
             "3000",
             ValueCheck.between(500, 600_000),
             "a broker that sends no heartbeat for this long is fenced"),
+    BROKER_PROBE_TIMEOUT_MS(
+            "broker.probe.timeout.ms",
+            "800",
+            ValueCheck.between(0, 600_000),
+            "a broker that also answers no probe is fenced after this long, or later under load; 0 disables that,"
+                    + " as does setting only broker.session.timeout.ms"),
     BROKER_CLOCK_SKEW_MAX_MS(
             "broker.clock.skew.max.ms",
             "60000",

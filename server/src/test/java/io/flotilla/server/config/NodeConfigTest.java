@@ -199,6 +199,30 @@ class NodeConfigTest {
     }
 
     @Test
+    void configuredSessionTimeoutDisablesOnlyTheDefaultProbeTimeout() throws ConfigException {
+        String session = "broker.session.timeout.ms";
+        assertThat(config(Map.of()).replication().probeTimeoutMs()).isEqualTo(800);
+        assertThat(config(Map.of(session, "500", "broker.heartbeat.interval.ms", "100"))
+                        .replication()
+                        .probeTimeoutMs())
+                .isZero();
+        assertThat(config(Map.of(session, "9000", "broker.probe.timeout.ms", "4000"))
+                        .replication()
+                        .probeTimeoutMs())
+                .isEqualTo(4000);
+    }
+
+    @Test
+    void probeTimeoutOutsideItsRangeIsRefused() {
+        for (String value : List.of("199", "3000")) {
+            assertThat(problems(Map.of("broker.probe.timeout.ms", value)))
+                    .singleElement()
+                    .asString()
+                    .contains(value, "at least 200", "broker.session.timeout.ms=3000");
+        }
+    }
+
+    @Test
     void finestRetentionUnitTakesPrecedence() throws ConfigException {
         assertThat(config(Map.of()).storage().logs().retentionMs()).isEqualTo(604_800_000);
         assertThat(config(Map.of("log.retention.hours", "2")).storage().logs().retentionMs())

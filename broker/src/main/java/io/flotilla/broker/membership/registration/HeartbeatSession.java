@@ -29,6 +29,9 @@ final class HeartbeatSession {
     private final Backoff backoff;
     private @Nullable HeartbeatStream stream;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
+    /** Reconsiders a controller that the feed named while the stream still counted as responsive. */
+    private ControlLoop.Timer recheck = ControlLoop.Timer.NONE;
+
     /** Increases with every stream, so that late events of earlier streams are ignored. */
     private long generation;
 
@@ -77,7 +80,13 @@ final class HeartbeatSession {
 
     /** Switches to the controller that the metadata feed names, unless the current stream is getting responses. */
     void onActiveController(Endpoint named) {
-        if (stopped || (stream != null && (stream.controller().equals(named) || isResponsive()))) {
+        recheck.cancel();
+        if (stopped || (stream != null && stream.controller().equals(named))) {
+            return;
+        }
+        long responsiveNanos = 2 * settings.heartbeatNanos() - idleNanos();
+        if (stream != null && responsiveNanos > 0) {
+            recheck = loop.after(responsiveNanos, () -> onActiveController(named));
             return;
         }
         controller.activeControllerIs(named);
@@ -88,10 +97,9 @@ final class HeartbeatSession {
         }
     }
 
-    private boolean isResponsive() {
+    private long idleNanos() {
         long now = clock.nanos();
-        long since = Math.max(heardAtNanos - now, openedAtNanos - now);
-        return -since <= 2 * settings.heartbeatNanos();
+        return Math.min(now - openedAtNanos, now - heardAtNanos);
     }
 
     private void open() {
@@ -119,8 +127,7 @@ final class HeartbeatSession {
         if (of != generation || stream == null) {
             return;
         }
-        long now = clock.nanos();
-        long idleNanos = Math.min(now - openedAtNanos, now - heardAtNanos);
+        long idleNanos = idleNanos();
         if (idleNanos > settings.silenceNanosMax()) {
             LOG.info("The controller at {} did not respond for {} ms", stream.controller(), idleNanos / 1_000_000);
             stream.abandon();
@@ -138,6 +145,7 @@ final class HeartbeatSession {
         }
         boolean rejected = result.error().isPresent();
         if (!rejected) {
+            recheck.cancel();
             heardAtNanos = clock.nanos();
             if (backoff.failures() > 0 && stream != null) {
                 LOG.info("Sending heartbeats to the controller at {}", stream.controller());

@@ -310,6 +310,15 @@ class BrokerLifecycleTest {
     }
 
     @Test
+    void controllerThatTheFeedNamedEarlierIsUsedOnceTheStreamFallsSilent() {
+        serve();
+        lifecycle.onActiveController(node(2));
+        loop.pass(2 * HEARTBEAT_MS + 1);
+
+        assertThat(controller.stream().node).isEqualTo(node(2));
+    }
+
+    @Test
     void fencedBrokerKeepsRequestingUnfencing() {
         serve();
 

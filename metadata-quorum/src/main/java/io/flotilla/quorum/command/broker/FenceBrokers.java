@@ -11,10 +11,22 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 
 /** Fences brokers and removes them from every ISR and leadership, in one revision. */
 public final class FenceBrokers {
     private FenceBrokers() {}
+
+    /** Whether the broker is in the ISR of a partition that allows unclean elections and has no healthy ISR member. */
+    public static boolean risksUncleanElection(MetadataImage image, int broker, IntPredicate healthy) {
+        return image.topics().byName().values().stream()
+                .filter(topic -> topic.settings().uncleanLeaderElection())
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(state ->
+                        state.isr().contains(broker) && state.replicaIds().size() > 1)
+                .anyMatch(state -> state.isr().stream()
+                        .noneMatch(id -> healthy.test(id) && image.brokers().eligible(id)));
+    }
 
     public static Decision decide(MetadataImage image, FenceBrokersCommand command) {
         Draft draft = new Draft(image);

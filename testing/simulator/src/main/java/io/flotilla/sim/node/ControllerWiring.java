@@ -41,11 +41,16 @@ final class ControllerWiring {
     private static final long TICK_NANOS = 20 * World.MS;
     private static final long FEED_TICK_NANOS = MetadataFeed.TICK_MS * World.MS;
     private static final long SESSION_MS = 3_000;
+    private static final long PROBE_TIMEOUT_MS = 800;
+
+    /** A follower only probes, so it skips ticks to save events. */
+    private static final int FOLLOWER_TICKS = 8;
 
     private final ActiveController active;
     private final Voter voter;
     private final RaftCommands commands;
     private final List<BindableService> services;
+    private long ticks;
 
     ControllerWiring(Environment env, OsProcess process, Random random) {
         Supplier<UUID> ids = () -> new UUID(random.nextLong(), random.nextLong());
@@ -69,7 +74,9 @@ final class ControllerWiring {
                         hints,
                         ids,
                         commands::resign),
-                new ControllerSettings(NodeSettings.CLUSTER_ID, LivenessConfig.ofSessionMs(SESSION_MS), Map.of()));
+                new ControllerSettings(
+                        NodeSettings.CLUSTER_ID, LivenessConfig.ofMs(SESSION_MS, PROBE_TIMEOUT_MS), Map.of()),
+                process.node());
         MetadataFeed feed = new MetadataFeed(
                 new FeedConfig(20 + random.nextInt(200), 1 << 20, 1 + random.nextInt(20), 1 << 16),
                 feedLoop,
@@ -82,7 +89,7 @@ final class ControllerWiring {
         member[0] = voter;
         commands.attach(voter);
         process.every(TICK_NANOS, () -> {
-            if (voter.isLeader()) { // on a follower, a tick would only add a no-op event every 20 ms
+            if (voter.isLeader() || ++ticks % FOLLOWER_TICKS == 0) {
                 active.tick();
             }
         });

@@ -28,6 +28,7 @@ public final class CommittedHistory implements DeltaListener {
     private final ChangeCollector changeCollector;
     private final Trace trace;
     private long isrChanges;
+    private long probeTimeouts;
 
     public CommittedHistory(RunObserver observer, ChangeCollector changeCollector, Trace trace) {
         this.observer = observer;
@@ -44,6 +45,11 @@ public final class CommittedHistory implements DeltaListener {
         return revision >= 0 && revision < images.size() ? Optional.of(images.get((int) revision)) : Optional.empty();
     }
 
+    /** How often the probe timeout fenced a broker. */
+    public long probeTimeouts() {
+        return probeTimeouts;
+    }
+
     /** How often an ISR changed. */
     public long isrChanges() {
         return isrChanges;
@@ -54,6 +60,9 @@ public final class CommittedHistory implements DeltaListener {
         MetadataImage before = image();
         MetadataImage after = applied.image();
         images.add(after);
+        if (applied.cause().contains("broker.probe.timeout.ms")) {
+            probeTimeouts++;
+        }
         changeCollector.controller();
         TreeSet<PartitionId> risky = new TreeSet<>();
         applied.riskyElections().forEach(election -> risky.add(election.partition()));

@@ -247,6 +247,9 @@ public final class Simulation {
             failure = Optional.of(Outcome.Failure.of(e, world.nowNanos()));
         }
         counts.set("isr changes", cluster.env().metadata().history().isrChanges());
+        counts.set(
+                "fencings by the probe timeout",
+                cluster.env().metadata().history().probeTimeouts());
         counts.set("controller elections", cluster.env().metadata().log().elections());
         counts.set("revisions", cluster.image().revision());
         counts.set(

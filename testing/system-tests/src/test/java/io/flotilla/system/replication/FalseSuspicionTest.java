@@ -13,6 +13,7 @@ import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -36,8 +37,10 @@ class FalseSuspicionTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Clock CLOCK = new SystemClock();
 
+    /** The configured session timeout disables the probe timeout, which {@link SilentNodeTest} covers. */
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodesBehindProxies(NODES);
+    static final TestCluster CLUSTER =
+            TestCluster.ofNodesBehindProxies(NODES).with(Map.of("broker.session.timeout.ms", "3000"));
 
     @AfterEach
     void healTheNetwork() {

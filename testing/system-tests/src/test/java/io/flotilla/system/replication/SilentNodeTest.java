@@ -1,0 +1,58 @@
+package io.flotilla.system.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.AckedLoad;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.TestCluster;
+import io.flotilla.testkit.internal.Await;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The probe timeout fences a stopped process, and no acknowledged record is lost when it continues. */
+@Tag("process")
+class SilentNodeTest {
+    private static final int NODES = 3;
+    private static final int RECORDS = 200;
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+
+    /** With a long session, a slow machine widens the probe timeout, but does not fall back to the session. */
+    private static final int SESSION_SECONDS = 60;
+
+    @RegisterExtension
+    static final TestCluster CLUSTER = TestCluster.ofNodes(NODES, Map.of("broker.session.timeout.ms", SESSION_SECONDS + "000", "broker.probe.timeout.ms", "800"));
+
+    @ParameterizedTest(name = "the active controller: {0}")
+    @ValueSource(booleans = {true, false})
+    void stoppedNodeIsFencedByTheProbeTimeout(boolean isController) {
+        String topic = "silent-" + isController;
+        CLUSTER.createTopic(topic, NODES, NODES);
+        CLUSTER.awaitFullIsr();
+        try (AckedLoad load = AckedLoad.on(CLUSTER, topic).atMost(RECORDS)) {
+            load.awaitMore(RECORDS);
+            Await.until("every voter has a short timeout", TIMEOUT, () -> IntStream.rangeClosed(1, NODES)
+                    .allMatch(node -> Scrape.of(CLUSTER.http(node)).value("flotilla_broker_probe_timeout_seconds") < 3));
+            int controller = CLUSTER.admin().describeQuorum().leaderId();
+            int victim = isController ? controller : controller % NODES + 1;
+
+            CLUSTER.node(victim).freeze();
+            try {
+                Await.until("the node is fenced", TIMEOUT, () -> CLUSTER.admin().describeCluster().brokers().stream().anyMatch(broker -> broker.id() == victim && broker.fenced()));
+                load.awaitMore(RECORDS);
+            } finally {
+                CLUSTER.node(victim).thaw();
+            }
+
+            CLUSTER.awaitFullIsr();
+            assertThat(IntStream.range(0, NODES).mapToObj(number -> CLUSTER.admin().explainPartition(new TopicPartition(topic, number))).flatMap(explanation -> explanation.decisions().stream()))
+                    .anySatisfy(decision -> assertThat(decision.cause()).contains("broker " + victim, "broker.probe.timeout.ms"));
+            load.verify().assertNoFailures().assertIntact();
+        }
+    }
+}
