@@ -70,12 +70,13 @@ public final class ReplicaPlacement {
     /** A broker and the number of replicas assigned to it so far. */
     private static final class Candidate {
         private final int brokerId;
-        private final String rack;
+        private final int rack;
         private int replicas;
 
-        Candidate(BrokerRegistration broker) {
+        /** @param rack the lowest id among the brokers of its rack */
+        Candidate(BrokerRegistration broker, int rack) {
             this.brokerId = broker.brokerId();
-            this.rack = rackOf(broker);
+            this.rack = rack;
         }
     }
 
@@ -84,14 +85,13 @@ public final class ReplicaPlacement {
         // Shifts each round, so that a leader does not always get the same followers.
         int turn = partition / ring.size();
         List<Candidate> chosen = new ArrayList<>(replicationFactor);
-        Set<String> racks = new TreeSet<>();
-        take(ring.get(first), chosen, racks);
+        take(ring.get(first), chosen);
         List<Candidate> others = new ArrayList<>(ring.size() - 1);
         for (int step = 0; step < ring.size() - 1; step++) {
             others.add(ring.get((first + 1 + (step + turn) % (ring.size() - 1)) % ring.size()));
         }
         while (chosen.size() < replicationFactor) {
-            take(best(others, chosen, racks), chosen, racks);
+            take(best(others, chosen), chosen);
         }
         List<Integer> ids = new ArrayList<>(replicationFactor);
         for (Candidate candidate : chosen) {
@@ -101,25 +101,32 @@ public final class ReplicaPlacement {
     }
 
     /** Returns the first candidate with the fewest replicas, preferring racks that the partition does not use. */
-    private static Candidate best(List<Candidate> others, List<Candidate> chosen, Set<String> racks) {
+    private static Candidate best(List<Candidate> others, List<Candidate> chosen) {
         Candidate best = null;
+        boolean bestNear = false;
         for (Candidate candidate : others) {
-            if (!chosen.contains(candidate) && (best == null || isBetter(candidate, best, racks))) {
+            boolean near = sharesRack(candidate, chosen);
+            if ((best == null || (near == bestNear ? candidate.replicas < best.replicas : !near))
+                    && !chosen.contains(candidate)) {
                 best = candidate;
+                bestNear = near;
             }
         }
         return Objects.requireNonNull(best);
     }
 
-    private static boolean isBetter(Candidate candidate, Candidate best, Set<String> racks) {
-        boolean near = racks.contains(candidate.rack);
-        return near == racks.contains(best.rack) ? candidate.replicas < best.replicas : !near;
+    private static boolean sharesRack(Candidate candidate, List<Candidate> chosen) {
+        for (Candidate other : chosen) { // no stream: this runs for every broker and new replica
+            if (other.rack == candidate.rack) {
+                return true;
+            }
+        }
+        return false;
     }
 
-    private static void take(Candidate candidate, List<Candidate> chosen, Set<String> racks) {
+    private static void take(Candidate candidate, List<Candidate> chosen) {
         candidate.replicas++;
         chosen.add(candidate);
-        racks.add(candidate.rack);
     }
 
     /** Shuffles the brokers into a ring that alternates racks as far as possible. */
@@ -127,8 +134,10 @@ public final class ReplicaPlacement {
         Map<String, List<Candidate>> byRack = new TreeMap<>();
         brokers.stream()
                 .sorted(Comparator.comparingInt(BrokerRegistration::brokerId))
-                .forEach(broker -> byRack.computeIfAbsent(rackOf(broker), rack -> new ArrayList<>())
-                        .add(new Candidate(broker)));
+                .forEach(broker -> {
+                    List<Candidate> members = byRack.computeIfAbsent(rackOf(broker), rack -> new ArrayList<>());
+                    members.add(new Candidate(broker, members.isEmpty() ? broker.brokerId() : members.get(0).rack));
+                });
         List<Deque<Candidate>> racks = new ArrayList<>();
         byRack.values().forEach(members -> {
             Collections.shuffle(members, random);
