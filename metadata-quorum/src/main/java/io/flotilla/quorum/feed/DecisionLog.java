@@ -90,7 +90,7 @@ public final class DecisionLog implements DeltaListener {
 
     private void add(PartitionId id, PartitionState state, AppliedDelta applied) {
         Optional<PartitionState> before = image.topics().partition(id);
-        Deque<Numbered> known = entries.computeIfAbsent(id, any -> new ArrayDeque<>());
+        Deque<Numbered> known = entries.computeIfAbsent(id, any -> new ArrayDeque<>(2));
         if (known.isEmpty() && before.isPresent()) {
             keep(id, known, new Entry(image.revision(), 0, "", before.get(), false));
         }
