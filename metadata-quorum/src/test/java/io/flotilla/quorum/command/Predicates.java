@@ -9,6 +9,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicsImage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ final class Predicates {
                     .broker(broker.brokerId())
                     .ifPresent(earlier -> assertThat(broker.epoch()).isGreaterThanOrEqualTo(earlier.epoch()));
         }
+        loadsMatchARecount(image);
         before = image;
     }
 
@@ -100,5 +102,13 @@ final class Predicates {
         if (now.leader() != earlier.leader()) {
             assertThat(now.leaderEpoch()).as("%s", id).isGreaterThan(earlier.leaderEpoch());
         }
+    }
+
+    private static void loadsMatchARecount(MetadataImage image) {
+        TopicsImage recounted = TopicsImage.EMPTY;
+        for (TopicImage topic : image.topics().byName().values()) {
+            recounted = recounted.with(topic);
+        }
+        assertThat(image.topics().loads()).isEqualTo(recounted.loads());
     }
 }

@@ -388,4 +388,20 @@ class ActiveControllerTest {
                 .partitions()
                 .get(0);
     }
+
+    @Test
+    void unfinishedPlansDelayNoFencingAndDoNotPileUp() {
+        List<Runnable> plans = new ArrayList<>();
+        controller.planners = plans::add;
+        TestBroker live = TestBroker.serving(controller, 1);
+        TestBroker.serving(controller, 2);
+
+        for (int i = 0; i < 100; i++) {
+            controller.after(100);
+            assertThat(live.beat().getFenced()).isFalse();
+        }
+
+        assertThat(controller.broker(2).fenced()).isTrue();
+        assertThat(plans).as("one for replicas and one for leaders").hasSize(2);
+    }
 }

@@ -48,6 +48,7 @@ public final class InProcessCluster extends LocalCluster<InProcessNode>
             Map<String, String> properties =
                     layout.properties(id, home(id), !layout.initialVoters().contains(id));
             properties.put("offsets.topic.num.partitions", "1");
+            TestCluster.keepLeadersInPlace(properties);
             properties.putAll(overrides);
             put(id, newNode(properties));
         }

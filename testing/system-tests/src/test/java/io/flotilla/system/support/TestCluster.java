@@ -35,6 +35,8 @@ public final class TestCluster extends LocalCluster<NodeProcess>
     /** Overrides for every node's server.properties. */
     private final Map<String, String> settings = new TreeMap<>();
 
+    private boolean defaultLeaderBalancing;
+
     private TestCluster(
             List<Integer> controllers, List<Integer> initialVoters, List<Integer> brokers, boolean behindProxies) {
         super(
@@ -103,6 +105,19 @@ public final class TestCluster extends LocalCluster<NodeProcess>
         return this;
     }
 
+    /** Lets preferred leaders return as soon as they do by default. Call it before the cluster starts. */
+    public TestCluster withDefaultLeaderBalancing() {
+        defaultLeaderBalancing = true;
+        return with(Map.of());
+    }
+
+    /** A test that has looked up a leader must not lose it because an earlier test restarted a broker. */
+    static void keepLeadersInPlace(Map<String, String> properties) {
+        if (!"broker".equals(properties.get("process.roles"))) {
+            properties.put("leader.imbalance.check.interval.seconds", "300");
+        }
+    }
+
     /** Runs every node with this {@link Release}. Call it last before the cluster starts. */
     public TestCluster running(String commit) {
         try {
@@ -136,6 +151,9 @@ public final class TestCluster extends LocalCluster<NodeProcess>
 
     private NodeProcess newNode(int id, boolean joins) {
         Map<String, String> properties = layout.properties(id, home(id), joins);
+        if (!defaultLeaderBalancing) {
+            keepLeadersInPlace(properties);
+        }
         properties.putAll(settings);
         return new NodeProcess(home(id), properties);
     }
