@@ -102,6 +102,7 @@ final class ConfigReference {
                     UNCLEAN_LEADER_ELECTION_ENABLE -> "inherited by every topic without an override";
             case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
                 "see [automatic balancing](../operate/scaling.md#automatic-balancing)";
+            case MAX_PARTITIONS -> "partitions in the cluster";
             case MAX_BROKER_PARTITIONS -> "replicas per broker; checked when partitions are created, added or moved";
         };
         return List.of(code(key.key()), code(key.defaultValue()), scope, description);

@@ -25,12 +25,14 @@ final class StaticConfigs implements MetadataListener {
     private static final Logger LOG = LoggerFactory.getLogger(StaticConfigs.class);
 
     private final int nodeId;
+    private final boolean broker;
     private final Map<String, String> configs = new TreeMap<>();
     private final Map<String, String> local = new TreeMap<>();
     private List<String> logged = List.of();
 
     StaticConfigs(NodeConfig config) {
         this.nodeId = config.nodeId();
+        this.broker = config.broker();
         for (NodeConfig.Setting setting : config.settings()) {
             if (setting.given()
                     && BrokerConfigKey.named(setting.key())
@@ -51,7 +53,13 @@ final class StaticConfigs implements MetadataListener {
 
     /** The values that this node publishes while it is the active controller. */
     Map<String, String> forController() {
-        return new TreeMap<>(configs);
+        Map<String, String> published = new TreeMap<>(configs);
+        if (!broker) {
+            published.put(
+                    BrokerConfigsImage.CONTROLLER_HEAP,
+                    Long.toString(Runtime.getRuntime().maxMemory()));
+        }
+        return published;
     }
 
     /** This broker's message.max.bytes, compression and group defaults. As in Kafka, they may differ by broker. */

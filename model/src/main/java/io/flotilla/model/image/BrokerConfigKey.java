@@ -43,6 +43,8 @@ public enum BrokerConfigKey {
     UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", Scope.ALL, ValidValues.BOOLEAN),
     /** From KIP-578. Log replay depends on the default value, so changing that value needs a new feature level. */
     MAX_BROKER_PARTITIONS("max.broker.partitions", "15000", Scope.ALL, ValidValues.ints(1, Integer.MAX_VALUE)),
+    /** From KIP-578, for the whole cluster. With 0, it follows the smallest heap. */
+    MAX_PARTITIONS("max.partitions", "0", Scope.ALL, ValidValues.ints(0, Integer.MAX_VALUE)),
     AUTO_BALANCE_ENABLE("auto.balance.enable", "false", Scope.ALL, ValidValues.BOOLEAN),
     AUTO_BALANCE_BROKER_TIMEOUT_MS(
             "auto.balance.broker.timeout.ms", "1800000", Scope.ALL, ValidValues.ints(1_000, Integer.MAX_VALUE)),
@@ -94,6 +96,7 @@ public enum BrokerConfigKey {
             case MAX_BROKER_PARTITIONS -> FeatureRange.CLUSTER_DEFAULTS;
             case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
                 FeatureRange.BROKER_REMOVAL;
+            case MAX_PARTITIONS -> FeatureRange.REGISTERED_HEAP;
             case SAVED_THROTTLED_RATE -> FeatureRange.SAVED_THROTTLE;
             case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->
                 FeatureRange.TOPIC_COMPRESSION;

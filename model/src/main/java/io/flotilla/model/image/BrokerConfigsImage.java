@@ -29,6 +29,9 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     /** Followed by a broker id, the mark that holds that broker's heap in bytes. */
     public static final String HEAP_MARK = "heap.";
 
+    /** In {@link #STATIC_CONTROLLER}, the heap of a controller that does not register as a broker. It is no config. */
+    public static final String CONTROLLER_HEAP = "controller.heap.bytes";
+
     // Log replay depends on the next three values, so changing one needs a new feature level.
     private static final long FIXED_HEAP_BYTES = 256L << 20;
 
@@ -64,6 +67,11 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     /** The broker's heap; 0 unless it has registered at feature level 15 or later. */
     public long heapBytes(int broker) {
         return Long.parseLong(of(MARKS).getOrDefault(HEAP_MARK + broker, "0"));
+    }
+
+    /** The active controller's heap; 0 if it is unknown, or counts as a broker's. */
+    public long controllerHeapBytes() {
+        return Long.parseLong(of(STATIC_CONTROLLER).getOrDefault(CONTROLLER_HEAP, "0"));
     }
 
     /** As {@link #value}, but empty in place of the default. */

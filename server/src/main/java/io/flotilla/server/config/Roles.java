@@ -67,6 +67,7 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.MIN_INSYNC_REPLICAS,
             ServerKey.UNCLEAN_LEADER_ELECTION_ENABLE,
             ServerKey.MAX_BROKER_PARTITIONS,
+            ServerKey.MAX_PARTITIONS,
             ServerKey.METADATA_LOG_DIR,
             ServerKey.METADATA_LOG_FREE_BYTES_MIN,
             ServerKey.CONTROLLER_QUORUM_ELECTION_TIMEOUT_MS,

@@ -238,6 +238,11 @@ public enum ServerKey {
             BrokerConfigKey.MAX_BROKER_PARTITIONS.defaultValue(),
             ValueCheck.between(1, Integer.MAX_VALUE),
             "maximum partition replicas of one broker; unless set, a larger heap raises it"),
+    MAX_PARTITIONS(
+            "max.partitions",
+            BrokerConfigKey.MAX_PARTITIONS.defaultValue(),
+            ValueCheck.between(0, Integer.MAX_VALUE),
+            "maximum partitions in the cluster; 0 follows the smallest heap"),
     DEFAULT_REPLICATION_FACTOR(
             "default.replication.factor",
             "0",

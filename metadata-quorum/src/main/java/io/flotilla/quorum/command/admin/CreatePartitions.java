@@ -34,7 +34,7 @@ final class CreatePartitions {
                     ? validate(draft, requested, created)
                     : Optional.of(NewTopic.duplicateName(requested.getTopic()));
             List<List<Integer>> placed = invalid.isEmpty() ? place(draft, requested, seed + i) : List.of();
-            invalid = invalid.or(() -> limit.reserve(requested.getTopic(), placed));
+            invalid = invalid.or(() -> limit.reserveNew(requested.getTopic(), placed));
             CreatePartitionsResult.Builder result =
                     CreatePartitionsResult.newBuilder().setTopic(requested.getTopic());
             if (invalid.isPresent()) {

@@ -64,7 +64,7 @@ public final class CreateTopics {
             }
             List<List<Integer>> assignments = invalid.isEmpty() ? plan.assignments(seed + i) : List.of();
             if (invalid.isEmpty() && !image.isInternalTopic(plan.name())) { // exempt, so that coordinators keep working
-                invalid = limit.reserve(plan.name(), assignments);
+                invalid = limit.reserveNew(plan.name(), assignments);
             }
             CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());
             if (invalid.isPresent()) {

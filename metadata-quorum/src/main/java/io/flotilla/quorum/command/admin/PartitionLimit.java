@@ -3,26 +3,33 @@ package io.flotilla.quorum.command.admin;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.image.PartitionState;
-import io.flotilla.model.image.TopicImage;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces max.broker.partitions for the replicas that one command adds. A broker that is already over the limit keeps
- * its replicas. Create one per command.
+ * Enforces max.partitions and max.broker.partitions for what one command adds. A cluster or broker that is already over
+ * its limit keeps what it has. Create one per command.
  */
 final class PartitionLimit {
+    /**
+     * A partition takes a sixth of this, or half if it is a topic's only one, and a node that receives a snapshot holds
+     * two images. Log replay depends on the value, so changing it needs a new feature level.
+     */
+    private static final int HEAP_BYTES_PER_PARTITION = 2 << 10;
+
     private final MetadataImage image;
     private final Map<Integer, Integer> reserved = new TreeMap<>();
 
-    /** Replica count by broker before the command. Computed only near the limit, since it scans every partition. */
-    private @Nullable Map<Integer, Integer> assigned;
+    /** Filled on first use. An unknown heap is 0. */
+    private final NavigableMap<Long, String> nodesByHeap = new TreeMap<>();
+
+    private int reservedPartitions;
 
     PartitionLimit(MetadataImage image) {
         this.image = image;
@@ -41,7 +48,7 @@ final class PartitionLimit {
             int broker = entry.getKey();
             int limit = image.maxBrokerPartitions(broker);
             int growth = reserved.getOrDefault(broker, 0) + entry.getValue();
-            if (image.topics().partitionCount() + growth > limit && assignedTo(broker) + growth > limit) {
+            if (assignedTo(broker) + growth > limit) {
                 return Optional.of(FlotillaError.notApplied(
                         ErrorCode.POLICY_VIOLATION,
                         "topic '" + topic + "' would bring broker " + broker + " to " + (assignedTo(broker) + growth)
@@ -54,17 +61,45 @@ final class PartitionLimit {
         return Optional.empty();
     }
 
-    private int assignedTo(int broker) {
-        if (assigned == null) {
-            Map<Integer, Integer> counts = new TreeMap<>();
-            for (TopicImage topic : image.topics().byName().values()) {
-                for (PartitionState state : topic.partitions()) {
-                    state.replicaIds().forEach(id -> counts.merge(id, 1, Integer::sum));
-                }
-            }
-            assigned = counts;
+    /** As {@link #reserve}, for new partitions, whose metadata takes heap on every node. */
+    Optional<FlotillaError> reserveNew(String topic, List<List<Integer>> assignments) {
+        int total = image.topics().partitionCount() + reservedPartitions + assignments.size();
+        Optional<FlotillaError> error = exceededClusterLimit(total)
+                .map(limit -> FlotillaError.notApplied(
+                        ErrorCode.POLICY_VIOLATION,
+                        "topic '" + topic + "' would bring the cluster to " + total
+                                + " partitions, over max.partitions=" + limit
+                                + "; use fewer partitions, delete topics, or raise the limit with 'flotilla configs'"))
+                .or(() -> reserve(topic, assignments));
+        reservedPartitions += error.isEmpty() ? assignments.size() : 0;
+        return error;
+    }
+
+    /** The limit and its origin, if the total is over it. */
+    private Optional<String> exceededClusterLimit(int total) {
+        if (image.featureLevel() < BrokerConfigKey.MAX_PARTITIONS.featureLevel()) {
+            return Optional.empty();
         }
-        return assigned.getOrDefault(broker, 0);
+        BrokerConfigsImage configs = image.brokerConfigs();
+        int configured = Integer.parseInt(configs.value(BrokerConfigsImage.ALL, BrokerConfigKey.MAX_PARTITIONS));
+        if (configured > 0) {
+            return total > configured ? Optional.of(Integer.toString(configured)) : Optional.empty();
+        }
+        if (nodesByHeap.isEmpty()) {
+            nodesByHeap.put(configs.controllerHeapBytes(), "the active controller");
+            image.brokers()
+                    .byId()
+                    .keySet()
+                    .forEach(id -> nodesByHeap.putIfAbsent(configs.heapBytes(id), "broker " + id));
+        }
+        return Optional.ofNullable(nodesByHeap.higherEntry(0L))
+                .filter(smallest -> total > smallest.getKey() / HEAP_BYTES_PER_PARTITION)
+                .map(smallest -> smallest.getKey() / HEAP_BYTES_PER_PARTITION
+                        + ", which follows the smallest heap (FLOTILLA_HEAP), that of " + smallest.getValue());
+    }
+
+    private int assignedTo(int broker) {
+        return image.topics().loads().of(broker).replicas();
     }
 
     private String heapAdvice(int broker) {

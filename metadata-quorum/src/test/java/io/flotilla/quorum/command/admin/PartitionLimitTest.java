@@ -3,7 +3,9 @@ package io.flotilla.quorum.command.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.TopicToCreate;
 import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.Error;
@@ -149,5 +151,47 @@ class PartitionLimitTest {
         return cluster.accepted(TestCluster.create(topics)).getCreateTopics().getResponse().getResultsList().stream()
                 .map(CreateTopicResult::getError)
                 .toList();
+    }
+
+    @Test
+    void clusterLimitFollowsTheSmallestHeapUnlessItIsSet() {
+        cluster.accepted(TestCluster.register(cluster.newIncarnation(2, true).setHeapBytes(10 * 2048)));
+        cluster.unfence(2);
+        List<Error> errors = create(topic("a", 6), topic("b", 5), topic("c", 4));
+        assertThat(errors).extracting(Error::getReason).containsExactly("", "POLICY_VIOLATION", "");
+        assertThat(errors.get(1).getMessage()).contains("cluster to 11", "max.partitions=10", "broker 2");
+
+        publishControllerHeap(8 * 2048);
+        assertThat(create(topic("d", 1)).get(0).getMessage()).contains("max.partitions=8", "the active controller");
+
+        Operations.run(cluster, Operations.brokerConfig(-1, "max.partitions", "11"));
+        assertThat(create(topic("d", 1)).get(0).getReason()).isEmpty();
+        var grow = Command.newBuilder();
+        grow.getAdministerBuilder()
+                .getCreatePartitionsBuilder()
+                .addTopicsBuilder()
+                .setTopic("d")
+                .setCount(2);
+        assertThat(cluster.run(grow)
+                        .getAdminister()
+                        .getCreatePartitions()
+                        .getResults(0)
+                        .getError()
+                        .getMessage())
+                .contains("cluster to 12", "max.partitions=11;");
+    }
+
+    @Test
+    void clusterIsUnlimitedBelowTheFeatureLevel() {
+        cluster = TestCluster.atLevel(FeatureRange.REGISTERED_HEAP - 1, 3);
+        publishControllerHeap(2048);
+
+        assertThat(create(topic("a", 6)).get(0).getReason()).isEmpty();
+    }
+
+    private void publishControllerHeap(long bytes) {
+        var command = Command.newBuilder();
+        command.getSetStaticConfigsBuilder().putConfigs(BrokerConfigsImage.CONTROLLER_HEAP, Long.toString(bytes));
+        cluster.accepted(command);
     }
 }
