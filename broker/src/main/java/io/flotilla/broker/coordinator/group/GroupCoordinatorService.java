@@ -317,7 +317,7 @@ public final class GroupCoordinatorService implements Coordinator {
             ResultCallback<Nothing> callback) {
         runtime.withShard(
                 group,
-                shard -> shard.submit(groups -> groups.run(operation), new ResultCallback<>() {
+                shard -> shard.submitHeartbeat(groups -> groups.run(operation), new ResultCallback<>() {
                     @Override
                     public void onResult(Nothing nothing) {
                         callback.onResult(nothing);

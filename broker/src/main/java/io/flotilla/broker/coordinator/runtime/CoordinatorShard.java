@@ -36,6 +36,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
     private final Clock clock;
     private final ShardLog log;
     private final ShardErrors errors;
+    private final RecentConfirmation recentConfirmation;
     private final Function<ShardLog, S> stateMachines;
 
     private MetadataImage image;
@@ -68,6 +69,7 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         this.clock = ports.clock();
         this.log = ports.logs().open(id.partition(), id.leaderEpoch());
         this.errors = new ShardErrors(id);
+        this.recentConfirmation = new RecentConfirmation(this, clock);
         this.stateMachines = stateMachines;
         this.image = image;
         this.queue = newQueue();
@@ -103,18 +105,35 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
      * ISR, so the operation is then rejected before it can change the state.
      */
     public <R> void submit(Function<S, CoordinatorResult<R>> operation, ResultCallback<R> callback) {
-        S state = stateMachine;
-        if (state == null || queue.isFull()) {
-            callback.onFailure(state == null ? notLoaded() : errors.overloaded());
-            return;
-        }
-        Optional<FlotillaError> belowMinIsr = checkMinIsr();
-        if (belowMinIsr.isPresent()) {
-            callback.onFailure(belowMinIsr.get());
+        S state = admit(callback);
+        if (state == null) {
             return;
         }
         CoordinatorResult<R> result = operation.apply(state);
         enqueue(result, result.records().isEmpty() ? afterConfirmation(callback) : callback);
+    }
+
+    /** Like {@link #submit}, but a success needs only a {@link RecentConfirmation}, so it must reveal no state. */
+    public <R> void submitHeartbeat(Function<S, CoordinatorResult<R>> operation, ResultCallback<R> callback) {
+        S state = admit(callback);
+        if (state != null) {
+            enqueue(operation.apply(state), recentConfirmation.require(callback));
+        }
+    }
+
+    /** Returns the state machine, or fails the callback and returns null. */
+    private @Nullable S admit(ResultCallback<?> callback) {
+        S state = stateMachine;
+        if (state == null || queue.isFull()) {
+            callback.onFailure(state == null ? notLoaded() : errors.overloaded());
+            return null;
+        }
+        Optional<FlotillaError> belowMinIsr = checkMinIsr();
+        if (belowMinIsr.isPresent()) {
+            callback.onFailure(belowMinIsr.get());
+            return null;
+        }
+        return state;
     }
 
     /**

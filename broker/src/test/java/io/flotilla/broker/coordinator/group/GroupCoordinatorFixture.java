@@ -104,6 +104,15 @@ final class GroupCoordinatorFixture {
                 GROUP, (core, now) -> core.heartbeatClassic(GROUP, member, 1, now), response));
     }
 
+    /** A classic Heartbeat that the group accepts. */
+    Response<Decision.Nothing> acceptedHeartbeat() {
+        return broker.call(response -> coordinator.submitHeartbeat(
+                GROUP,
+                (core, now) -> new Decision<>(
+                        List.of(), new Decision.Accepted<>(Decision.Nothing.NOTHING), List.of(), List.of()),
+                response));
+    }
+
     Response<ShareHeartbeat.Result> shareHeartbeat(String member, int epoch, int sessionMs) {
         var heartbeat = new ShareHeartbeat(member, epoch, null, List.of("orders"), "test", "10.0.0.1");
         return broker.call(response -> coordinator.submitShare(

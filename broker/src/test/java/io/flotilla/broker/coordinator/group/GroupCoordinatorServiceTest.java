@@ -75,6 +75,34 @@ class GroupCoordinatorServiceTest {
     }
 
     @Test
+    void classicHeartbeatsShareConfirmations() {
+        for (int i = 0; i < 1_000; i++) {
+            assertThat(groups.advanceMs(1).acceptedHeartbeat().result()).isEqualTo(Decision.Nothing.NOTHING);
+        }
+
+        assertThat(groups.log.confirmations()).isEqualTo(4);
+    }
+
+    @Test
+    void aReplacedCoordinatorAcceptsHeartbeatsFor500MsFromTheStartOfItsLastConfirmation() {
+        groups.log.holdConfirmations();
+        groups.acceptedHeartbeat();
+        groups.advanceMs(400).log.confirm();
+        groups.runLoop().log.holdConfirmations();
+
+        assertThat(groups.advanceMs(99).acceptedHeartbeat().result()).isEqualTo(Decision.Nothing.NOTHING);
+        Response<Decision.Nothing> rejected = groups.classicHeartbeat();
+        Response<Decision.Nothing> late = groups.advanceMs(1).acceptedHeartbeat();
+        groups.log.failConfirmations(LOST);
+        groups.runLoop();
+
+        assertThat(late.error().code()).isEqualTo(ErrorCode.NOT_COORDINATOR);
+        assertThat(rejected.error().code())
+                .as("a stale rejection could fence a member")
+                .isEqualTo(ErrorCode.NOT_COORDINATOR);
+    }
+
+    @Test
     void quotaIsReleasedWhenLeadershipIsLost() {
         assertCommitted(groups.commit(7));
         groups.failOver();

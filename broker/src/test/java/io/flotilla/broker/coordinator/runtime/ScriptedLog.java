@@ -45,6 +45,7 @@ public final class ScriptedLog implements ShardLog {
     private Optional<FlotillaError> boundsError = Optional.empty();
     private int appends;
     private int readCount;
+    private int confirmations;
 
     // ---- controls ------------------------------------------------------------------------------------------------
 
@@ -173,6 +174,10 @@ public final class ScriptedLog implements ShardLog {
         return appends;
     }
 
+    public int confirmations() {
+        return confirmations;
+    }
+
     int readCount() {
         return readCount;
     }
@@ -217,6 +222,7 @@ public final class ScriptedLog implements ShardLog {
 
     @Override
     public void confirmLeadership(ResultCallback<Long> callback) {
+        confirmations++;
         if (isolated) {
             unconfirmed.add(callback);
         } else {
