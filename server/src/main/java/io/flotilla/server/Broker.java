@@ -97,7 +97,7 @@ public final class Broker {
         this.kv = store.coordinator;
         var kvRouter =
                 store.serve(KvStoreServiceGrpc.getKvMethod(), KvRequest::getClusterId, KvCoordinatorService::handle);
-        this.watch = new WatchManager(base.ports.metadataLoop(), base.applied::controllerId, base.budget.limitBytes());
+        this.watch = new WatchManager(base.ports.metadataLoop(), base.applied::controllerId, base.budget);
         var probe = base.peers.method(ProbeServiceGrpc.getWhoAreYouMethod());
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());

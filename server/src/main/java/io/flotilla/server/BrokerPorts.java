@@ -32,6 +32,7 @@ import java.util.stream.IntStream;
  * @param loopback opens an in-process channel to this broker's own internal services
  * @param control runs heartbeats, controller requests and replication streams
  * @param lookups runs requests that wait for a partition to be created
+ * @param largeResponses builds responses that describe many partitions
  * @param gatewayLoops run the streams of StreamService
  * @param publishLoops send published records to their leaders
  * @param readers read the logs, off the loops
@@ -50,6 +51,7 @@ public record BrokerPorts(
         ControlLoop control,
         ControlLoop metadataLoop,
         ControlLoop lookups,
+        ControlLoop largeResponses,
         List<ControlLoop> gatewayLoops,
         List<ControlLoop> publishLoops,
         LogReaders readers,
@@ -73,6 +75,7 @@ public record BrokerPorts(
                 new ScheduledControlLoop(threads.single("broker-control")),
                 new ScheduledControlLoop(threads.single("metadata")),
                 new ScheduledControlLoop(threads.single("partition-lookup")),
+                new ScheduledControlLoop(threads.single("large-responses")),
                 IntStream.range(0, sizes.io())
                         .<ControlLoop>mapToObj(i -> new ScheduledControlLoop(threads.single("gateway-" + i)))
                         .toList(),

@@ -20,6 +20,7 @@ import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.request.api.transaction.TransactionAdminApi;
 import io.flotilla.broker.request.api.transaction.TransactionApi;
 import io.flotilla.broker.request.network.ForwardedProduceCall;
+import io.flotilla.broker.request.network.LargeResponses;
 import io.flotilla.broker.request.rpc.admin.AdminService;
 import io.flotilla.broker.request.rpc.admin.MetadataService;
 import io.flotilla.broker.request.rpc.data.LogService;
@@ -87,8 +88,13 @@ final class BrokerServices {
         this.ids = base.producerIds::next;
         var lookups =
                 new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(base.forwarder, base.clock));
-        this.metadata =
-                new MetadataApi(base.applied, base.revisions, watch, base.forwarder, base.security.authorizer());
+        this.metadata = new MetadataApi(
+                base.applied,
+                base.revisions,
+                watch,
+                base.forwarder,
+                base.security.authorizer(),
+                new LargeResponses(base.ports.largeResponses(), base.budget));
         this.groups = coordinator.api();
         this.isolation = isolationDetector(base);
         this.transactions =

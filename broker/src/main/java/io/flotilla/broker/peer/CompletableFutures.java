@@ -24,6 +24,21 @@ public final class CompletableFutures {
         return result;
     }
 
+    /** Like {@code thenCompose}, but cancelling the result also cancels both steps. */
+    @SuppressWarnings("FutureReturnValueIgnored") // the nested future becomes the result
+    public static <T, R> CompletableFuture<R> compose(
+            CompletableFuture<T> source, Function<T, CompletableFuture<R>> function) {
+        CompletableFuture<CompletableFuture<R>> second = source.thenApply(function);
+        CompletableFuture<R> result = second.thenCompose(step -> step);
+        var unused = result.whenComplete((value, failure) -> {
+            if (result.isCancelled()) {
+                source.cancel(false);
+                var unusedCancel = second.thenAccept(step -> step.cancel(false));
+            }
+        });
+        return result;
+    }
+
     /**
      * Ends a chain of callbacks whose result is not read, and that would therefore hide their exceptions. A
      * cancellation is not logged.

@@ -30,6 +30,9 @@ import java.util.function.Supplier;
  * @param image the applied metadata
  */
 public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> image, Clock clock) {
+    /** The largest response lists the logs of a broker, at about 60 bytes each. */
+    private static final int RESPONSE_BYTES_MAX = 64 << 20;
+
     /** Used if the caller has no deadline; digests read whole logs. */
     private static final long DEFAULT_TIMEOUT_MS = 300_000;
 
@@ -50,7 +53,10 @@ public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> imag
             // In the root context, so that the end of the client call that this thread is serving does not cancel it.
             Context.ROOT.run(() -> {
                 var call = observer.channel.newCall(
-                        method, CallOptions.DEFAULT.withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS));
+                        method,
+                        CallOptions.DEFAULT
+                                .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
+                                .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS));
                 if (method.getType().serverSendsOneMessage()) {
                     ClientCalls.asyncUnaryCall(call, withClusterId(request), observer);
                 } else {

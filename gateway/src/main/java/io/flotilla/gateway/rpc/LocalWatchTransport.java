@@ -1,5 +1,7 @@
 package io.flotilla.gateway.rpc;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.broker.request.api.metadata.WatchSink;
 import io.flotilla.client.internal.routing.MetadataUpdate;
@@ -10,6 +12,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.WatchResponse;
+import java.io.UncheckedIOException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
@@ -29,8 +32,13 @@ record LocalWatchTransport(MetadataApi metadata, Supplier<MetadataImage> image, 
         loop.execute(listener::alive);
     }
 
-    private MetadataUpdate update(WatchResponse response) {
-        WatchResponse.Builder internal = response.toBuilder();
+    private MetadataUpdate update(ByteString response) {
+        WatchResponse.Builder internal = WatchResponse.newBuilder();
+        try {
+            internal.mergeFrom(response);
+        } catch (InvalidProtocolBufferException e) {
+            throw new UncheckedIOException(e);
+        }
         internal.getBrokersBuilderList()
                 .forEach(broker -> broker.setEndpoint(image.get()
                         .brokers()
@@ -69,7 +77,7 @@ record LocalWatchTransport(MetadataApi metadata, Supplier<MetadataImage> image, 
         }
 
         @Override
-        public void send(WatchResponse response) {
+        public void send(ByteString response) {
             ready = false;
             loop.execute(() -> {
                 if (!closed) {

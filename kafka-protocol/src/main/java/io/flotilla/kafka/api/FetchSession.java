@@ -1,6 +1,7 @@
 package io.flotilla.kafka.api;
 
 import io.flotilla.broker.request.api.TopicReference;
+import io.flotilla.broker.request.api.metadata.PartitionChanges;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.security.AclsImage;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The partitions that a client fetches (KIP-227). A request polls only the active partitions. A partition becomes
  * inactive once the client has been sent its high watermark and fetches from there. It becomes active again when its
- * watch reports a change, a request names it, or the metadata changes.
+ * watch reports a change, a request names it, or its metadata changes.
  *
  * <p>A fetch without a session uses one that is never cached. Used by one request at a time, and closed by the
  * {@link FetchSessionCache}.
@@ -50,7 +51,7 @@ final class FetchSession {
     private boolean hasInvalidName;
 
     // The metadata revision, ACLs and client address with which the idle partitions were last polled.
-    private long revision;
+    private long revision = -1;
     private @Nullable AclsImage acls;
     private String host = "";
 
@@ -113,15 +114,34 @@ final class FetchSession {
                 : new TopicReference(name, Optional.empty());
     }
 
-    /** Activates all partitions, unless they were polled with the same metadata, ACLs and client address. */
-    void revalidate(long currentRevision, AclsImage currentAcls, String currentHost) {
+    long revision() {
+        return revision;
+    }
+
+    /**
+     * Activates the partitions whose metadata has changed since {@link #revision}, or all if the ACLs or the client's
+     * address have.
+     *
+     * @param hasRack whether the client may read from followers, whose choice depends on the brokers
+     */
+    void revalidate(PartitionChanges changes, boolean hasRack, AclsImage currentAcls, String currentHost) {
+        revision = changes.revision();
         @SuppressWarnings("ReferenceEquality") // images share what has not changed
         boolean same = acls == currentAcls;
-        if (!same || revision != currentRevision || !host.equals(currentHost)) {
-            revision = currentRevision;
+        if (!same || changes.all() || (hasRack && changes.brokers()) || !host.equals(currentHost)) {
             acls = currentAcls;
             host = currentHost;
             activateAll();
+            return;
+        }
+        for (PartitionChanges.OfTopic topic : changes.topics()) {
+            TopicReference reference = reference(topic.name(), TopicIds.toUuid(topic.id()));
+            for (int index : topic.partitions()) {
+                SessionPartition partition = partitions.get(new SessionPartition.Key(reference, index));
+                if (partition != null) {
+                    activate(partition);
+                }
+            }
         }
     }
 

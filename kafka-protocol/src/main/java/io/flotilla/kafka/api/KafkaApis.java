@@ -36,6 +36,7 @@ public final class KafkaApis {
 
     private final KafkaContext context;
     private final ScheduledExecutorService loop;
+    private final CallMemory memory;
     private final ProduceHandler produce;
     private final FetchApi fetch;
     private final Supplier<StoredRecords.Factory> records;
@@ -59,6 +60,7 @@ public final class KafkaApis {
             BooleanSupplier credentialsExpired) {
         this.context = context;
         this.loop = loop;
+        this.memory = memory;
         this.produce = new ProduceHandler(context, memory);
         this.fetch = new FetchApi(context.data());
         this.rotation = new FetchRotation(context.fetchRotations());
@@ -92,12 +94,13 @@ public final class KafkaApis {
             }
             case FETCH ->
                 PendingResponse.of(PendingFetch.start(context, fetch, rotation, records.get(), loop, request, caller));
-            case LIST_OFFSETS -> PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller));
+            case LIST_OFFSETS ->
+                PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller, encoder(request)));
             case OFFSET_FOR_LEADER_EPOCH ->
-                PendingResponse.of(new LogOffsetsHandler(context).epochEnds(request, caller));
+                PendingResponse.of(new LogOffsetsHandler(context).epochEnds(request, caller, encoder(request)));
             case METADATA ->
                 PendingResponse.of(
-                        new MetadataHandler(context).metadata(request, caller).thenApply(staleMetadata::apply));
+                        new MetadataHandler(context).metadata(request, caller, encoder(request), staleMetadata));
             case DESCRIBE_CLUSTER -> PendingResponse.of(new MetadataHandler(context).describeCluster(request, caller));
             case FIND_COORDINATOR ->
                 PendingResponse.of(
@@ -116,13 +119,13 @@ public final class KafkaApis {
             case CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, DELETE_RECORDS ->
                 admin(request, new TopicsHandler(context, request, caller)::handle);
             case DESCRIBE_TOPIC_PARTITIONS ->
-                admin(request, new TopicPartitionsHandler(context, request, caller)::handle);
+                admin(request, new TopicPartitionsHandler(context, request, caller, encoder(request))::handle);
             case DESCRIBE_CONFIGS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS, LIST_CONFIG_RESOURCES ->
                 admin(request, new ConfigsHandler(context, request, caller)::handle);
             case ELECT_LEADERS, ALTER_PARTITION_REASSIGNMENTS, LIST_PARTITION_REASSIGNMENTS, UNREGISTER_BROKER ->
                 admin(request, new ReplicasHandler(context, request, caller)::handle);
             case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS ->
-                admin(request, new LogDirsHandler(context, request, caller)::handle);
+                admin(request, new LogDirsHandler(context, request, caller, encoder(request))::handle);
             case DESCRIBE_QUORUM -> admin(request, () -> new QuorumHandler(context).describe(request, caller));
             case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS ->
                 admin(request, new AclsHandler(context, request, caller)::handle);
@@ -137,6 +140,10 @@ public final class KafkaApis {
                 noDelegationTokens(request);
             case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> throw request.noHandler(); // see KafkaConnection
         };
+    }
+
+    private ResponseEncoder encoder(KafkaRequest request) {
+        return new ResponseEncoder(context.apis().metadata().largeResponses(), memory, request.version());
     }
 
     private PendingResponse transaction(KafkaRequest request, CallContext caller) {

@@ -28,7 +28,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Describes this broker's log directories, and moves replicas between them. */
-record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
+record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext caller, ResponseEncoder encoder) {
     CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
             case DESCRIBE_LOG_DIRS -> describe(request.body(DescribeLogDirsRequestData.class));
@@ -37,7 +37,7 @@ record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext ca
         };
     }
 
-    private CompletionStage<DescribeLogDirsResponseData> describe(DescribeLogDirsRequestData body) {
+    private CompletionStage<ApiMessage> describe(DescribeLogDirsRequestData body) {
         Set<Map.Entry<String, Integer>> wanted = new HashSet<>();
         if (body.topics() != null) {
             body.topics()
@@ -50,6 +50,10 @@ record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                 .describeLogDirs(
                         DescribeLogDirsRequest.newBuilder()
                                 .addBrokerIds(context.brokerId())
+                                .addAllTopics(wanted.stream()
+                                        .map(Map.Entry::getKey)
+                                        .distinct()
+                                        .toList())
                                 .build(),
                         caller)
                 .thenApply(found -> {
@@ -58,10 +62,15 @@ record LogDirsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                         throw KafkaErrors.of(own.getError()).exception();
                     }
                     boolean cordoned = context.image().brokerConfigs().cordons(context.brokerId());
-                    return new DescribeLogDirsResponseData()
+                    var response = new DescribeLogDirsResponseData()
                             .setResults(own.getDirsList().stream()
                                     .map(dir -> described(dir, shown).setIsCordoned(cordoned))
                                     .toList());
+                    return encoder.encode(
+                            own.getDirsList().stream()
+                                    .mapToInt(LogDir::getReplicasCount)
+                                    .sum(),
+                            response);
                 });
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.data.OffsetsApi;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -32,6 +34,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetFor
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Handles ListOffsets and OffsetForLeaderEpoch. Each partition fails independently. */
@@ -51,7 +54,29 @@ record LogOffsetsHandler(KafkaContext context) {
     private static final short LEADER_EPOCH_VERSION = 4;
     private static final short OFFSET_NOT_AVAILABLE_VERSION = 5;
 
-    CompletableFuture<ListOffsetsResponseData> listOffsets(KafkaRequest request, CallContext caller) {
+    CompletableFuture<ApiMessage> listOffsets(KafkaRequest request, CallContext caller, ResponseEncoder encoder) {
+        int partitions = request.body(ListOffsetsRequestData.class).topics().stream()
+                .mapToInt(topic -> topic.partitions().size())
+                .sum();
+        return submit(partitions, encoder, () -> findOffsets(request, caller));
+    }
+
+    CompletableFuture<ApiMessage> epochEnds(KafkaRequest request, CallContext caller, ResponseEncoder encoder) {
+        int partitions = request.body(OffsetForLeaderEpochRequestData.class).topics().stream()
+                .mapToInt(topic -> topic.partitions().size())
+                .sum();
+        return submit(partitions, encoder, () -> findEpochEnds(request, caller));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // compose flattens the nested future
+    private static <R extends ApiMessage> CompletableFuture<ApiMessage> submit(
+            int partitions, ResponseEncoder encoder, Supplier<CompletableFuture<Supplier<R>>> lookup) {
+        CompletableFuture<Supplier<R>> found =
+                CompletableFutures.compose(encoder.large().submit(partitions, lookup), started -> started);
+        return CompletableFutures.compose(found, builder -> encoder.submit(partitions, builder));
+    }
+
+    private CompletableFuture<Supplier<ListOffsetsResponseData>> findOffsets(KafkaRequest request, CallContext caller) {
         short version = request.version();
         var response = new ListOffsetsResponseData();
         List<ListOffsetsQuery> queries = new ArrayList<>();
@@ -85,7 +110,7 @@ record LogOffsetsHandler(KafkaContext context) {
                                                 .build(),
                                         caller)
                                 .thenApply(ListOffsetsResponse::getResultsList))
-                .thenApply(found -> {
+                .thenApply(found -> () -> {
                     for (int i = 0; i < found.size(); i++) {
                         pending.get(i).accept(found.get(i));
                     }
@@ -130,7 +155,8 @@ record LogOffsetsHandler(KafkaContext context) {
         }
     }
 
-    CompletableFuture<OffsetForLeaderEpochResponseData> epochEnds(KafkaRequest request, CallContext caller) {
+    private CompletableFuture<Supplier<OffsetForLeaderEpochResponseData>> findEpochEnds(
+            KafkaRequest request, CallContext caller) {
         var response = new OffsetForLeaderEpochResponseData();
         List<EpochQuery> queries = new ArrayList<>();
         List<EpochEndOffset> pending = new ArrayList<>();
@@ -163,7 +189,7 @@ record LogOffsetsHandler(KafkaContext context) {
                                         caller,
                                         true)
                                 .thenApply(OffsetsForLeaderEpochResponse::getResultsList))
-                .thenApply(found -> {
+                .thenApply(found -> () -> {
                     for (int i = 0; i < found.size(); i++) {
                         fill(pending.get(i), found.get(i), queries.get(i).getAskedEpoch());
                     }

@@ -1,5 +1,7 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.request.network.LargeResponses;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
@@ -13,9 +15,11 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.CreateTopicsRequest;
+import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +35,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
@@ -45,35 +50,79 @@ record MetadataHandler(KafkaContext context) {
     /** The most topics that one request creates; the client's retries create the rest. */
     private static final int AUTO_CREATED_MAX = 100;
 
-    CompletableFuture<MetadataResponseData> metadata(KafkaRequest request, CallContext caller) {
+    CompletableFuture<ApiMessage> metadata(
+            KafkaRequest request, CallContext caller, ResponseEncoder encoder, StaleMetadataFilter filter) {
         MetadataRequestData body = request.body(MetadataRequestData.class);
         if (body.topics() == null || (request.version() == 0 && body.topics().isEmpty())) {
-            return image(caller).thenApply(image -> {
-                MetadataResponseData response = cluster(image, body, caller);
-                image.topics().byName().values().stream()
-                        .filter(topic -> context.authorizer().mayDescribeTopic(caller, topic.name()))
-                        .forEach(topic -> response.topics().add(topic(topic, image, request, caller)));
-                return response;
-            });
+            return CompletableFutures.compose(
+                    image(caller),
+                    image -> allTopics(image.topics().partitionCount(), request, caller, encoder, filter));
         }
         List<MetadataRequestTopic> topics = body.topics().stream().distinct().toList();
         if (request.version() < TOPIC_ID_VERSION && topics.stream().anyMatch(MetadataHandler::isById)) {
             throw new InvalidFrameException("Metadata version " + request.version() + " must name its topics");
         }
-        return image(caller)
+        CompletableFuture<Map<String, Errors>> created = image(caller)
                 .thenCompose(image ->
                         topics.stream().allMatch(topic -> find(topic, image).isPresent())
                                 ? CompletableFuture.completedFuture(image)
                                 : context.currentImage(caller))
-                .thenCompose(image -> autoCreate(topics, image, body, caller).thenApply(errors -> {
-                    MetadataImage now = errors.isEmpty() ? image : context.image();
+                .thenCompose(image -> autoCreate(topics, image, body, caller));
+        return CompletableFutures.compose(
+                created,
+                errors -> encoder.submit(partitionCount(topics), () -> {
+                    MetadataImage now = context.image();
                     MetadataResponseData response = cluster(now, body, caller);
+                    Set<Integer> live = brokerIds(response);
                     topics.forEach(wanted -> response.topics()
                             .add(denied(wanted, caller)
-                                    .or(() -> find(wanted, now).map(topic -> topic(topic, now, request, caller)))
+                                    .or(() -> find(wanted, now).map(topic -> topic(topic, now, live, request, caller)))
                                     .orElseGet(() -> unknown(wanted, errors))));
-                    return response;
+                    return filter.apply(response);
                 }));
+    }
+
+    private int partitionCount(List<MetadataRequestTopic> topics) {
+        MetadataImage image = context.image();
+        return topics.stream()
+                .mapToInt(wanted -> find(wanted, image)
+                        .map(topic -> topic.partitions().size())
+                        .orElse(1))
+                .sum();
+    }
+
+    /** After a failover, many clients ask at once. Those that would get the same response share it. */
+    private CompletableFuture<ApiMessage> allTopics(
+            int partitions,
+            KafkaRequest request,
+            CallContext caller,
+            ResponseEncoder encoder,
+            StaleMetadataFilter filter) {
+        return encoder.submit(partitions, () -> {
+            MetadataImage image = context.image();
+            if (!LargeResponses.isLarge(partitions) || filter.mayRedirect()) {
+                return filter.apply(allTopics(image, request, caller));
+            }
+            List<String> identity = context.authorizer().isUnrestricted(caller.principal())
+                    ? List.of()
+                    : List.of(caller.principal(), caller.host());
+            return encoder.share(
+                    List.of(image.revision(), context.listener(), request.body(MetadataRequestData.class), identity),
+                    () -> allTopics(image, request, caller));
+        });
+    }
+
+    private MetadataResponseData allTopics(MetadataImage image, KafkaRequest request, CallContext caller) {
+        MetadataResponseData response = cluster(image, request.body(MetadataRequestData.class), caller);
+        Set<Integer> live = brokerIds(response);
+        image.topics().byName().values().stream()
+                .filter(topic -> context.authorizer().mayDescribeTopic(caller, topic.name()))
+                .forEach(topic -> response.topics().add(topic(topic, image, live, request, caller)));
+        return response;
+    }
+
+    private static Set<Integer> brokerIds(MetadataResponseData response) {
+        return response.brokers().stream().map(MetadataResponseBroker::nodeId).collect(Collectors.toSet());
     }
 
     /** Creates missing topics if the client and the broker allow it. Returns the error for each that stays missing. */
@@ -198,32 +247,45 @@ record MetadataHandler(KafkaContext context) {
     }
 
     private MetadataResponseTopic topic(
-            TopicImage topic, MetadataImage image, KafkaRequest request, CallContext caller) {
+            TopicImage topic, MetadataImage image, Set<Integer> live, KafkaRequest request, CallContext caller) {
         var described = new MetadataResponseTopic()
                 .setName(topic.name())
                 .setTopicId(TopicIds.toUuid(topic.id()))
                 .setIsInternal(image.isInternalTopic(topic.name()));
-        for (PartitionState state : topic.partitions()) {
-            boolean led = isLive(image, state.leader());
-            List<Integer> replicas = state.replicaIds();
-            described
-                    .partitions()
-                    .add(new MetadataResponsePartition()
-                            .setPartitionIndex(described.partitions().size())
-                            .setErrorCode(
-                                    (led ? Errors.NONE : leaderError(image, state.leader(), request.version())).code())
-                            .setLeaderId(led ? state.leader() : PartitionState.NO_LEADER)
-                            .setLeaderEpoch(state.leaderEpoch())
-                            .setReplicaNodes(replicas)
-                            .setIsrNodes(state.isr())
-                            .setOfflineReplicas(replicas.stream()
-                                    .filter(id -> !isLive(image, id))
-                                    .toList()));
-        }
+        // A view: the objects of all partitions would take several times the memory of the serialized response.
+        described.setPartitions(new AbstractList<>() {
+            @Override
+            public MetadataResponsePartition get(int index) {
+                return partition(topic.partitions().get(index), image, live, request.version())
+                        .setPartitionIndex(index);
+            }
+
+            @Override
+            public int size() {
+                return topic.partitions().size();
+            }
+        });
         return request.body(MetadataRequestData.class).includeTopicAuthorizedOperations()
                 ? described.setTopicAuthorizedOperations(
                         AuthorizedOperations.of(Resource.topic(topic.name()), context, caller))
                 : described;
+    }
+
+    private static MetadataResponsePartition partition(
+            PartitionState state, MetadataImage image, Set<Integer> live, short version) {
+        boolean led = live.contains(state.leader());
+        var partition = new MetadataResponsePartition()
+                .setErrorCode((led ? Errors.NONE : leaderError(image, state.leader(), version)).code())
+                .setLeaderId(led ? state.leader() : PartitionState.NO_LEADER)
+                .setLeaderEpoch(state.leaderEpoch())
+                .setReplicaNodes(state.replicaIds())
+                .setIsrNodes(state.isr());
+        for (Integer replica : partition.replicaNodes()) {
+            if (!live.contains(replica)) {
+                partition.offlineReplicas().add(replica);
+            }
+        }
+        return partition;
     }
 
     /** The error of a partition whose leader is not live on this listener. */

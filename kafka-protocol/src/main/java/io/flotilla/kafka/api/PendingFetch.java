@@ -144,7 +144,11 @@ final class PendingFetch {
         if (mayBeIsolated) {
             session.activateAll();
         }
-        session.revalidate(context.image().revision(), context.authorizer().aclsFor(caller.principal()), caller.host());
+        session.revalidate(
+                context.apis().metadata().changesSince(session.revision(), session.size()),
+                !body.rackId().isEmpty(),
+                context.authorizer().aclsFor(caller.principal()),
+                caller.host());
         var limits = FetchReader.Limits.of(context, body.maxBytes(), caller, records.memory());
         var round = new Round(limits);
         boolean onLoop = mayBeIsolated || !readFailed.isEmpty();

@@ -4,6 +4,7 @@ import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import java.util.List;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
@@ -53,17 +54,24 @@ final class StaleMetadataFilter {
         return redirected;
     }
 
+    /** If not, {@link #apply} changes nothing. */
+    boolean mayRedirect() {
+        IsolationDetector isolation = context.apis().isolation();
+        return producer ? isolation.isControllerSilent() : isolation.isFailoverWindow();
+    }
+
     /** The broker stays listed if it still leads a partition of the response, or if the response has no topics. */
     MetadataResponseData apply(MetadataResponseData response) {
         IsolationDetector isolation = context.apis().isolation();
-        boolean mayRedirect = producer ? isolation.isControllerSilent() : isolation.isFailoverWindow();
-        if (response.topics().isEmpty() || !mayRedirect) {
+
+        if (response.topics().isEmpty() || !mayRedirect()) {
             return response;
         }
         MetadataImage image = context.image();
         boolean isolated = false;
         boolean leads = false;
         for (MetadataResponseTopic topic : response.topics()) {
+            topic.setPartitions(List.copyOf(topic.partitions())); // the handler's list is a view
             for (MetadataResponsePartition partition : topic.partitions()) {
                 if (partition.leaderId() != context.brokerId()) {
                     continue;

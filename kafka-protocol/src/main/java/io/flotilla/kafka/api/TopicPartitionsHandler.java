@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -23,14 +24,15 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Cursor;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponsePartition;
 import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.DescribeTopicPartitionsResponseTopic;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Handles DescribeTopicPartitions (KIP-966): partitions with their ELR, in pages ordered by topic name. */
-record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
+record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallContext caller, ResponseEncoder encoder) {
     /** The most partitions in one response; the default of Kafka's max.request.partition.size.limit. */
     private static final int PARTITIONS_MAX = 2_000;
 
-    CompletionStage<DescribeTopicPartitionsResponseData> handle() {
+    CompletionStage<ApiMessage> handle() {
         DescribeTopicPartitionsRequestData body = request.body(DescribeTopicPartitionsRequestData.class);
         NavigableSet<String> named = new TreeSet<>();
         body.topics().forEach(topic -> named.add(topic.name()));
@@ -46,17 +48,27 @@ record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallCo
                                 .allMatch(name -> image.topics().named(name).isPresent())
                         ? CompletableFuture.completedFuture(image)
                         : context.currentImage(caller))
-                .thenApply(image -> page(named, body, image));
+                .thenCompose(image -> encoder.submit(
+                        Math.min(PARTITIONS_MAX, partitionCount(named, image)), () -> page(named, body, image)));
+    }
+
+    private static int partitionCount(Set<String> named, MetadataImage image) {
+        return named.isEmpty()
+                ? image.topics().partitionCount()
+                : named.stream()
+                        .flatMap(name -> image.topics().named(name).stream())
+                        .mapToInt(topic -> topic.partitions().size())
+                        .sum();
     }
 
     private DescribeTopicPartitionsResponseData page(
             NavigableSet<String> named, DescribeTopicPartitionsRequestData body, MetadataImage image) {
         var start = Objects.requireNonNullElseGet(body.cursor(), DescribeTopicPartitionsRequestData.Cursor::new);
-        NavigableSet<String> names =
-                named.isEmpty() ? new TreeSet<>(image.topics().byName().keySet()) : named;
+        Set<String> names =
+                named.isEmpty() ? image.topics().namesFrom(start.topicName()) : named.tailSet(start.topicName(), true);
         var response = new DescribeTopicPartitionsResponseData();
         int remaining = Math.max(1, Math.min(PARTITIONS_MAX, body.responsePartitionLimit()));
-        for (String name : names.tailSet(start.topicName(), true)) {
+        for (String name : names) {
             Optional<TopicImage> topic = image.topics().named(name);
             if (named.isEmpty() && !context.authorizer().mayDescribeTopic(caller, name)) {
                 continue;

@@ -6,15 +6,20 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 /** Stops decoding a request that has too many fields: two bytes on the wire can take a hundred on the heap. */
 final class BoundedReader extends ByteBufferAccessor {
     /** Enough for a fetch of 60,000 partitions. */
-    static final int FIELDS_MAX = 500_000;
+    private static final int FIELDS_LIMIT_MIN = 500_000;
+
+    /** Requests are decoded on the event loop. */
+    private static final int FIELDS_LIMIT_MAX = 2_000_000;
 
     /** Kafka's keyed collections take quadratic time to add entries with equal keys. */
     static final int ARRAY_LENGTH_MAX = 10_000;
 
+    private final long fieldsMax;
     private int fields;
 
-    BoundedReader(ByteBuffer frame) {
+    BoundedReader(ByteBuffer frame, long affordableFields) {
         super(frame);
+        this.fieldsMax = Math.max(FIELDS_LIMIT_MIN, Math.min(FIELDS_LIMIT_MAX, affordableFields));
     }
 
     int fields() {
@@ -58,8 +63,8 @@ final class BoundedReader extends ByteBufferAccessor {
     }
 
     private void count() {
-        if (++fields > FIELDS_MAX) {
-            throw new InvalidFrameException("it has more than " + FIELDS_MAX + " fields; split it");
+        if (++fields > fieldsMax) {
+            throw new InvalidFrameException("it has more than " + fieldsMax + " fields; split it");
         }
     }
 }

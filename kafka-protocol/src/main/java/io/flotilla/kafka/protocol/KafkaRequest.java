@@ -35,6 +35,11 @@ public record KafkaRequest(
 
     /** Decodes a frame without its length; throws {@link InvalidFrameException}. */
     public static KafkaRequest decode(ByteBuffer frame) {
+        return decode(frame, 0);
+    }
+
+    /** A large memory budget allows more fields, as long as they take at most an eighth of it. */
+    public static KafkaRequest decode(ByteBuffer frame, long budgetBytes) {
         short id = frame.getShort(frame.position());
         short version = frame.getShort(frame.position() + Short.BYTES);
         String name = (ApiKeys.hasId(id) ? ApiKeys.forId(id).name : "API " + id) + " version " + version;
@@ -49,7 +54,7 @@ public record KafkaRequest(
                     name + " is not supported; use version " + api.minVersion() + " to " + api.maxVersion());
         }
         try {
-            var reader = new BoundedReader(frame);
+            var reader = new BoundedReader(frame, budgetBytes / 8 / DECODED_BYTES_PER_FIELD);
             var header = new RequestHeaderData(reader, api.key().requestHeaderVersion(version));
             ApiMessage body = api.key().messageType.newRequest();
             body.read(reader, version);

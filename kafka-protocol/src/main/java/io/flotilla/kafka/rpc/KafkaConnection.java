@@ -9,6 +9,7 @@ import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.kafka.api.KafkaApis;
 import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.api.PendingResponse;
+import io.flotilla.kafka.protocol.EncodedResponse;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
@@ -314,7 +315,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
             if (session.expectsRawToken()) {
                 pending = PendingResponse.of(session.authenticate(ByteBufUtil.getBytes(frame.body())));
             } else {
-                KafkaRequest request = KafkaRequest.decode(frame.body().nioBuffer());
+                KafkaRequest request = KafkaRequest.decode(
+                        frame.body().nioBuffer(), broker.budget().limitBytes());
                 clientId = request.clientId();
                 header = new Header(request.api(), request.version(), request.correlationId());
                 chargedBytes += request.decodedBytes();
@@ -425,9 +427,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
     }
 
-    private static void releaseRecords(ApiMessage response) {
+    private void releaseRecords(ApiMessage response) {
         if (response instanceof FetchResponseData fetched) {
             StoredRecords.release(fetched);
+        } else if (response instanceof EncodedResponse encoded) {
+            account.release(encoded.sizeBytes());
         }
     }
 
@@ -477,7 +481,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
         for (InFlight request = inFlight.poll(); request != null; request = inFlight.poll()) {
             account.release(request.chargedBytes());
             if (!request.response().cancel(false) && !request.response().isCompletedExceptionally()) {
-                request.response().join().ifPresent(KafkaConnection::releaseRecords);
+                request.response().join().ifPresent(this::releaseRecords);
             }
         }
     }

@@ -2,8 +2,10 @@ package io.flotilla.kafka.rpc;
 
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.network.SliceFileRegion;
+import io.flotilla.kafka.protocol.EncodedResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
@@ -29,6 +31,9 @@ import org.apache.kafka.common.record.internal.BaseRecords;
 final class ResponseFrame {
     /** Estimated heap for a message in the channel's queue: the slice or region, its promise and its entry. */
     private static final int MESSAGE_BYTES = 256;
+
+    /** Netty copies a heap buffer to direct memory whole, on the event loop. */
+    private static final int SLICE_BYTES = 256 << 10;
 
     private final List<ReferenceCounted> messages = new ArrayList<>();
     private int bufferBytes;
@@ -61,8 +66,13 @@ final class ResponseFrame {
             Output output = frame.new Output(fields);
             output.writeInt(length);
             header.write(output, cache, headerVersion);
-            response.write(output, cache, version);
-            output.addFields();
+            if (response instanceof EncodedResponse encoded) {
+                output.addFields();
+                frame.addSlices(encoded);
+            } else {
+                response.write(output, cache, version);
+                output.addFields();
+            }
             return frame;
         } catch (RuntimeException e) {
             frame.messages.forEach(ReferenceCounted::release);
@@ -72,8 +82,17 @@ final class ResponseFrame {
         }
     }
 
+    private void addSlices(EncodedResponse response) {
+        bufferBytes += response.sizeBytes();
+        for (int at = 0; at < response.sizeBytes(); at += SLICE_BYTES) {
+            messages.add(Unpooled.wrappedBuffer(
+                    response.body().slice(at, Math.min(SLICE_BYTES, response.sizeBytes() - at))));
+        }
+    }
+
+    /** The bytes that are not copied into the buffer of the fields. */
     private static int storedBytes(ApiMessage response) {
-        int bytes = 0;
+        int bytes = response instanceof EncodedResponse encoded ? encoded.sizeBytes() : 0;
         if (response instanceof FetchResponseData fetched) {
             for (FetchableTopicResponse topic : fetched.responses()) {
                 for (PartitionData partition : topic.partitions()) {

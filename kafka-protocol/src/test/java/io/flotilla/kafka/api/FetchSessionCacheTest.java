@@ -2,9 +2,13 @@ package io.flotilla.kafka.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.request.api.metadata.PartitionChanges;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.security.AclsImage;
 import io.flotilla.model.time.Clock;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -18,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class FetchSessionCacheTest {
     private static final String ALICE = "User:alice";
+    private static final PartitionChanges UNCHANGED = new PartitionChanges(1, false, false, List.of());
     private static final String BOB = "User:bob";
     private static final long PAST_EVICTION_NANOS = FetchSessionCache.EVICTION_NANOS + 1;
 
@@ -170,7 +175,7 @@ class FetchSessionCacheTest {
     void aRequestVisitsIdlePartitionsOnlyIfItNamesThemOrComesFromAnotherAddress() {
         int id = create(100);
         FetchSession session = open(id, 1);
-        session.revalidate(1, AclsImage.EMPTY, "192.0.2.1");
+        session.revalidate(UNCHANGED, false, AclsImage.EMPTY, "192.0.2.1");
         for (SessionPartition partition : session.activePartitions()) {
             partition.idle = partition.key.partition() != 7;
             session.onResponse(partition, new PartitionData(), false, true);
@@ -178,12 +183,32 @@ class FetchSessionCacheTest {
         cache.release(session);
 
         cache.open(request(id, 2, "orders", 1), false, ALICE);
-        session.revalidate(1, AclsImage.EMPTY, "192.0.2.1");
+        session.revalidate(UNCHANGED, false, AclsImage.EMPTY, "192.0.2.1");
         assertThat(session.activePartitions())
                 .extracting(partition -> partition.key.partition())
                 .containsExactly(0, 7);
-        session.revalidate(1, AclsImage.EMPTY, "192.0.2.2");
+        session.revalidate(UNCHANGED, false, AclsImage.EMPTY, "192.0.2.2");
         assertThat(session.activePartitions()).hasSize(100).noneMatch(partition -> partition.idle);
+    }
+
+    @Test
+    void newMetadataActivatesOnlyTheChangedPartitionsUnlessAReplicaMustBeChosenAgain() {
+        FetchSession session = open(create(100), 1);
+        session.revalidate(UNCHANGED, false, AclsImage.EMPTY, "");
+        session.activePartitions().forEach(partition -> partition.active = false);
+        session.endRequest();
+        var changes = new PartitionChanges(
+                2,
+                false,
+                true,
+                List.of(new PartitionChanges.OfTopic("orders", new TopicId(new UUID(1, 1)), Set.of(7, 100))));
+
+        session.revalidate(changes, false, AclsImage.EMPTY, "");
+        assertThat(session.activePartitions())
+                .extracting(partition -> partition.key.partition())
+                .containsExactly(7);
+        session.revalidate(changes, true, AclsImage.EMPTY, "");
+        assertThat(session.activePartitions()).hasSize(100);
     }
 
     private FetchSessionCache cache(int slots, int partitions) {

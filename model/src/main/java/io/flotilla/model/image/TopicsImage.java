@@ -5,7 +5,9 @@ import io.flotilla.model.id.TopicId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
@@ -34,6 +36,11 @@ public record TopicsImage(
 
     public Optional<PartitionState> partition(PartitionId id) {
         return withId(id.topic()).flatMap(topic -> topic.partition(id.partition()));
+    }
+
+    /** The names from this one on, in order. */
+    public Set<String> namesFrom(String first) {
+        return ((NavigableMap<String, TopicImage>) byName).tailMap(first, true).keySet();
     }
 
     public int count() {

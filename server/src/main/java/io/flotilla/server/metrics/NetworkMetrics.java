@@ -21,6 +21,6 @@ public record NetworkMetrics(ClientTransport transport, ConnectionQuotas connect
         readings.counter("connections_evicted_total", "Connections closed to free memory.", budget.evictions());
         readings.gauge("streams", "Open gRPC calls of clients.", transport.openStreams());
         readings.gauge("watches", "Open metadata watches of clients.", watch.count());
-        readings.gauge("watches_limit", "Maximum metadata watches per broker.", WatchManager.WATCHERS_MAX);
+        readings.gauge("watches_limit", "Maximum metadata watches per broker.", watch.limit());
     }
 }

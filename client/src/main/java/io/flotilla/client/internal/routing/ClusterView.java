@@ -128,6 +128,11 @@ public final class ClusterView {
             TopicView before = known.topic(topic.id());
             view = view.with(before == null ? topic : topic.notOlderThan(before));
         }
+        for (var changed : update.topics().partitions().entrySet()) {
+            TopicView before = view.topic(changed.getKey());
+            // Unknown if a new ACL allows the topic; the snapshot for that change follows.
+            view = before == null ? view : view.with(before.withPartitions(changed.getValue()));
+        }
         PSortedMap<Integer, BrokerNode> nodes = view.brokers;
         for (Integer removed : update.brokers().removed()) {
             nodes = nodes.minus(removed);

@@ -2,6 +2,7 @@ package io.flotilla.client.internal.routing;
 
 import io.flotilla.model.id.TopicId;
 import java.util.List;
+import java.util.Map;
 
 /**
  * One message of the metadata watch.
@@ -25,11 +26,20 @@ public record MetadataUpdate(Point point, boolean snapshot, boolean last, Broker
                 && brokers.changed().isEmpty()
                 && brokers.removed().isEmpty()
                 && topics.changed().isEmpty()
+                && topics.partitions().isEmpty()
                 && topics.removed().isEmpty();
     }
 
-    /** The full state of changed topics, and the ids of deleted ones. */
-    public record Topics(List<TopicView> changed, List<TopicId> removed, List<String> unauthorized) {
+    /** The full state of changed topics, the ids of deleted ones, and the changed partitions of others, by number. */
+    public record Topics(
+            List<TopicView> changed,
+            List<TopicId> removed,
+            List<String> unauthorized,
+            Map<TopicId, Map<Integer, PartitionView>> partitions) {
+        public Topics(List<TopicView> changed, List<TopicId> removed, List<String> unauthorized) {
+            this(changed, removed, unauthorized, Map.of());
+        }
+
         public Topics(List<TopicView> changed, List<TopicId> removed) {
             this(changed, removed, List.of());
         }

@@ -23,6 +23,17 @@ public record TopicView(String name, TopicId id, List<PartitionView> partitions,
         return new TopicView(name, id, changed, configs);
     }
 
+    /** Replaces partitions, except those that a leader hint has made newer. */
+    TopicView withPartitions(Map<Integer, PartitionView> updates) {
+        List<PartitionView> merged = new ArrayList<>(partitions);
+        updates.forEach((number, update) -> {
+            if (number < merged.size() && !merged.get(number).newerThan(update)) {
+                merged.set(number, update);
+            }
+        });
+        return new TopicView(name, id, merged, configs);
+    }
+
     /**
      * Merges in the partitions for which {@code known}, if it has the same topic id, is newer. This keeps a lagging
      * broker from reverting what another has reported.

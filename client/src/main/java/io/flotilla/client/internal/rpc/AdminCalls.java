@@ -27,6 +27,9 @@ import java.util.random.RandomGenerator;
 
 /** Blocking admin calls, retried across brokers until they succeed or time out. All are idempotent. Thread-safe. */
 public final class AdminCalls {
+    /** A description of all topics or log directories grows with the cluster: this fits millions of replicas. */
+    private static final int RESPONSE_BYTES_MAX = 256 << 20;
+
     private final ChannelPool channels;
     private final List<Endpoint> bootstrap;
     private final Timeouts timeouts;
@@ -90,8 +93,9 @@ public final class AdminCalls {
             long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(retry.remainingNanos(clock.nanos())));
             FlotillaError error;
             try {
-                CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(
-                        Math.min(leftMs, timeouts.attemptMs()), TimeUnit.MILLISECONDS);
+                CallOptions options = CallOptions.DEFAULT
+                        .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
+                        .withDeadlineAfter(Math.min(leftMs, timeouts.attemptMs()), TimeUnit.MILLISECONDS);
                 A response = ClientCalls.blockingUnaryCall(channels.to(broker), method, options, request);
                 Optional<FlotillaError> embedded = errorIn.apply(response);
                 if (embedded.isEmpty()) {

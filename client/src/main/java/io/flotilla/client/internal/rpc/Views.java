@@ -6,6 +6,7 @@ import io.flotilla.client.internal.routing.PartitionView;
 import io.flotilla.client.internal.routing.TopicView;
 import io.flotilla.client.internal.routing.WatchTransport;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.Broker;
 import io.flotilla.proto.v1.Partition;
@@ -14,6 +15,8 @@ import io.flotilla.proto.v1.WatchRequest;
 import io.flotilla.proto.v1.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /** Converts between metadata watch messages and the client's types. */
 public final class Views {
@@ -22,6 +25,7 @@ public final class Views {
     public static WatchRequest request(WatchTransport.Request request) {
         return WatchRequest.newBuilder()
                 .addAllTopics(request.topics())
+                .setAcceptPartialTopics(true)
                 .setHistoryId(request.resume().historyId())
                 .setFromRevision(request.resume().revision())
                 .build();
@@ -36,7 +40,18 @@ public final class Views {
                 new MetadataUpdate.Topics(
                         message.getTopicsList().stream().map(Views::topic).toList(),
                         message.getRemovedTopicsList().stream().map(Ids::topic).toList(),
-                        message.getUnauthorizedTopicsList()));
+                        message.getUnauthorizedTopicsList(),
+                        partitions(message.getPartialTopicsList())));
+    }
+
+    private static Map<TopicId, Map<Integer, PartitionView>> partitions(List<Topic> partialTopics) {
+        Map<TopicId, Map<Integer, PartitionView>> byTopic = new TreeMap<>();
+        for (Topic topic : partialTopics) {
+            Map<Integer, PartitionView> byNumber = new TreeMap<>();
+            topic.getPartitionsList().forEach(changed -> byNumber.put(changed.getIndex(), partition(changed)));
+            byTopic.put(Ids.topic(topic.getId()), byNumber);
+        }
+        return byTopic;
     }
 
     /** The brokers that have an endpoint for clients. */

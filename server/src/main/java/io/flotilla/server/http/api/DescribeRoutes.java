@@ -1,6 +1,7 @@
 package io.flotilla.server.http.api;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.security.AclOperation;
@@ -46,7 +47,7 @@ final class DescribeRoutes {
                 List.of(),
                 cluster -> call.respond(json -> {
                     json.writeArrayFieldStart("topics");
-                    for (Topic topic : cluster.getTopicsList()) {
+                    for (Topic topic : cluster.topics()) {
                         json.writeStartObject();
                         json.writeStringField("name", topic.getName());
                         ProtoJson.writeField(json, "id", topic.getId());
@@ -155,11 +156,11 @@ final class DescribeRoutes {
         call.then(
                 call.backend().topics().resolve(name, 0, AclOperation.DESCRIBE, call.lookup()),
                 known -> describe(call, List.of(name), cluster -> {
-                    if (cluster.getTopicsCount() == 0) {
+                    if (cluster.images().isEmpty()) {
                         throw new HttpException(
                                 404, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '" + name + "' does not exist");
                     }
-                    next.accept(cluster.getTopics(0));
+                    next.accept(cluster.topics().get(0));
                 }));
     }
 
@@ -184,7 +185,8 @@ final class DescribeRoutes {
                 quorumField -> describe(
                         call,
                         NO_TOPICS,
-                        cluster -> call.respond(json -> {
+                        described -> call.respond(json -> {
+                            MetadataServiceDescribeResponse cluster = described.cluster();
                             json.writeStringField("cluster_id", cluster.getClusterId());
                             json.writeNumberField("revision", cluster.getRevision());
                             json.writeNumberField("controller_id", cluster.getControllerId());
@@ -218,7 +220,7 @@ final class DescribeRoutes {
     }
 
     /** Waits for a starting broker's first metadata, without which the cluster would look empty. */
-    static void describe(ApiCall call, List<String> topics, Consumer<MetadataServiceDescribeResponse> next) {
+    static void describe(ApiCall call, List<String> topics, Consumer<MetadataApi.Description> next) {
         var request = MetadataServiceDescribeRequest.newBuilder().setMinRevision(1);
         topics.forEach(name -> request.addTopicsBuilder().setName(name));
         call.execute(() -> call.then(call.backend().metadata().describe(request.build(), call.lookup()), next));

@@ -41,7 +41,7 @@ final class SizeRoutes {
                         List.of(),
                         cluster -> call.respond(json -> {
                             json.writeArrayFieldStart("topics");
-                            for (Topic topic : cluster.getTopicsList()) {
+                            for (Topic topic : cluster.topics()) {
                                 json.writeStartObject();
                                 writeTotals(json, topic, logs);
                                 json.writeEndObject();

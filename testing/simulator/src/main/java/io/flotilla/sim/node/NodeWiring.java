@@ -257,6 +257,7 @@ public final class NodeWiring {
                 control,
                 metadata,
                 /* lookups= */ control,
+                /* largeResponses= */ gateway,
                 /* gatewayLoops= */ List.of(gateway),
                 /* publishLoops= */ List.of(gateway),
                 // A small cache, so that a reader that lags waits for the disk.

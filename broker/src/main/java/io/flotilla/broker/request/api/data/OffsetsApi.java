@@ -2,6 +2,8 @@ package io.flotilla.broker.request.api.data;
 
 import static io.flotilla.model.security.AclOperation.DESCRIBE;
 
+import com.google.common.collect.Lists;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.EpochEndParams;
@@ -45,6 +47,11 @@ public final class OffsetsApi {
     /** Longest wait for a leader to confirm its end offset. */
     private static final long WAIT_NANOS = 5_000_000_000L;
 
+    private static final int QUERIES_PER_STEP = 500;
+
+    /** How long the next step waits for a slow partition or a distant follower. */
+    private static final long STEP_WAIT_NANOS = 50_000_000L;
+
     private final DataPath path;
 
     public OffsetsApi(DataPath path) {
@@ -54,7 +61,7 @@ public final class OffsetsApi {
     public CompletableFuture<ListOffsetsResponse> listOffsets(ListOffsetsRequest request, CallContext caller) {
         long deadlineNanos = deadlineNanos(caller);
         PartitionLookup lookup = path.newLookup();
-        CompletableFuture<List<ListOffsetsResult>> results = runAll(
+        CompletableFuture<List<ListOffsetsResult>> results = runInSteps(
                 request.getQueriesList(), (query, result) -> find(lookup, query, caller.until(deadlineNanos), result));
         return results.thenApply(
                 all -> ListOffsetsResponse.newBuilder().addAllResults(all).build());
@@ -70,11 +77,36 @@ public final class OffsetsApi {
             OffsetsForLeaderEpochRequest request, CallContext caller, boolean withLogStart) {
         long deadlineNanos = deadlineNanos(caller);
         PartitionLookup lookup = path.newLookup();
-        CompletableFuture<List<EpochResult>> results = runAll(
+        CompletableFuture<List<EpochResult>> results = runInSteps(
                 request.getQueriesList(),
                 (query, result) -> findEpochEnd(lookup, query, withLogStart, caller.until(deadlineNanos), result));
         return results.thenApply(all ->
                 OffsetsForLeaderEpochResponse.newBuilder().addAllResults(all).build());
+    }
+
+    /** As {@link #runAll}. Many queries at once would occupy the calling thread, and fill the partitions' queues. */
+    private <Q, R> CompletableFuture<List<R>> runInSteps(List<Q> queries, BiConsumer<Q, Consumer<R>> handler) {
+        if (queries.size() <= QUERIES_PER_STEP || queries.size() > QUERIES_MAX) {
+            return runAll(queries, handler);
+        }
+        ControlLoop loop = path.lookups().loop();
+        List<CompletableFuture<List<R>>> steps = new ArrayList<>();
+        CompletableFuture<Boolean> due = CompletableFuture.completedFuture(true);
+        for (List<Q> step : Lists.partition(queries, QUERIES_PER_STEP)) {
+            var nextDue = new CompletableFuture<Boolean>();
+            steps.add(due.thenComposeAsync(
+                    started -> {
+                        ControlLoop.Timer timer = loop.after(STEP_WAIT_NANOS, () -> nextDue.complete(true));
+                        return runAll(step, handler).whenComplete((results, failure) -> {
+                            timer.cancel();
+                            nextDue.complete(true);
+                        });
+                    },
+                    loop));
+            due = nextDue;
+        }
+        return CompletableFutures.allAsList(steps)
+                .thenApply(all -> all.stream().flatMap(List::stream).toList());
     }
 
     /** Starts all queries and collects their results in order. Fails with INVALID_REQUEST for none or too many. */

@@ -1,5 +1,9 @@
 package io.flotilla.broker.request.api.metadata;
 
+import com.google.common.base.Suppliers;
+import com.google.common.collect.ContiguousSet;
+import com.google.common.collect.Iterables;
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.delta.MetadataRecord;
@@ -18,13 +22,19 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.ClusterViews;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.WatchResponse;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The brokers and topics that one metadata revision changed, for sending to watchers. Immutable. */
 final class WatchDelta {
@@ -34,10 +44,18 @@ final class WatchDelta {
     private final MetadataImage after;
     private final long previousRevision;
     private final boolean changesAcls;
+    private final boolean changesFeatureLevel;
     private final int recordsWeight;
     private final Set<Integer> brokers = new LinkedHashSet<>();
-    private final Set<TopicId> topics = new LinkedHashSet<>();
+
+    /** The topics that changed and still exist, by name. */
+    private final Map<String, ChangedTopic> topics = new LinkedHashMap<>();
+
+    private final List<PartitionChanges.OfTopic> changedPartitions = new ArrayList<>();
     private final Map<TopicId, String> removedTopics = new LinkedHashMap<>();
+
+    /** @param partial null unless only some of its existing partitions changed */
+    private record ChangedTopic(TopicImage topic, WatchMessages.@Nullable Entry partial) {}
 
     private WatchDelta(MetadataChange change, MetadataDelta delta) {
         this.after = change.after();
@@ -47,22 +65,20 @@ final class WatchDelta {
                         record instanceof ResponseCached cached ? 1 + cached.response().length / RECORD_BYTES : 1)
                 .sum();
         this.changesAcls = delta.records().stream().anyMatch(AclSet.class::isInstance);
+        this.changesFeatureLevel = change.before().featureLevel() != after.featureLevel();
+        Map<TopicId, Set<Integer>> partitions = new LinkedHashMap<>();
         if (change.changesTopicDefaults()) {
-            topics.addAll(after.topics().byId().keySet());
+            after.topics().byId().keySet().forEach(id -> partitions.put(id, new TreeSet<>()));
         }
         for (MetadataRecord record : delta.records()) {
             if (record instanceof PartitionSet set) {
-                topics.add(set.topic());
+                partitions.computeIfAbsent(set.topic(), id -> new TreeSet<>()).add(set.partition());
             } else if (record instanceof TopicCreated created) {
-                topics.add(created.id());
+                partitions.putIfAbsent(created.id(), new TreeSet<>());
             } else if (record instanceof TopicConfigSet set) {
-                topics.add(set.topic());
+                partitions.putIfAbsent(set.topic(), new TreeSet<>());
             } else if (record instanceof TopicRemoved removed) {
-                change.before()
-                        .topics()
-                        .withId(removed.id())
-                        .map(TopicImage::name)
-                        .ifPresent(name -> removedTopics.put(removed.id(), name));
+                change.before().topics().withId(removed.id()).ifPresent(this::addRemoved);
             } else if (record instanceof BrokerSet set) {
                 brokers.add(set.broker().brokerId());
             } else if (record instanceof BrokerConfigSet set && set.brokerId() >= 0) {
@@ -71,6 +87,38 @@ final class WatchDelta {
                 brokers.add(removed.brokerId());
             }
         }
+        partitions.forEach((id, numbers) -> after.topics()
+                .withId(id)
+                .ifPresent(topic -> addChanged(change.before().topics().byId().get(id), topic, numbers)));
+    }
+
+    private void addRemoved(TopicImage topic) {
+        removedTopics.put(topic.id(), topic.name());
+        changedPartitions.add(new PartitionChanges.OfTopic(
+                topic.name(),
+                topic.id(),
+                ContiguousSet.closedOpen(0, topic.partitions().size())));
+    }
+
+    private void addChanged(@Nullable TopicImage before, TopicImage topic, Set<Integer> numbers) {
+        WatchMessages.Entry partial = null;
+        if (before != null && !numbers.isEmpty()) {
+            changedPartitions.add(new PartitionChanges.OfTopic(topic.name(), topic.id(), numbers));
+            if (before.partitions().size() == topic.partitions().size()
+                    && before.configs().equals(topic.configs())
+                    && before.defaults().equals(topic.defaults())) {
+                partial =
+                        new WatchMessages.Entry(numbers.size(), Suppliers.memoize(() -> encodePartial(topic, numbers)));
+            }
+        }
+        topics.put(topic.name(), new ChangedTopic(topic, partial));
+    }
+
+    private static ByteString encodePartial(TopicImage topic, Set<Integer> numbers) {
+        Topic.Builder partial = Topic.newBuilder().setId(Ids.bytes(topic.id()));
+        numbers.forEach(number -> partial.addPartitions(
+                ClusterViews.partition(number, topic.partitions().get(number))));
+        return WatchResponse.newBuilder().addPartialTopics(partial).build().toByteString();
     }
 
     /** Empty if the change skipped revisions. */
@@ -96,9 +144,49 @@ final class WatchDelta {
         return after.revision();
     }
 
-    /** The delta filtered by topic; empty if nothing remains. */
-    Optional<WatchResponse> view(ClientListener listener, Predicate<String> followed, int controllerId) {
-        WatchResponse.Builder view = response(after, controllerId).setLast(true);
+    boolean changesFeatureLevel() {
+        return changesFeatureLevel;
+    }
+
+    boolean changesBrokers() {
+        return !brokers.isEmpty();
+    }
+
+    List<PartitionChanges.OfTopic> changedPartitions() {
+        return changedPartitions;
+    }
+
+    /** The delta filtered by topic; null if nothing remains. */
+    @Nullable
+    WatchMessages view(Watcher watcher, EncodedTopics encoded) {
+        Set<String> candidates =
+                watcher.names.isEmpty() || watcher.names.size() > topics.size() ? topics.keySet() : watcher.names;
+        Function<ChangedTopic, WatchMessages.Entry> entry =
+                changed -> watcher.acceptsPartialTopics && changed.partial() != null
+                        ? changed.partial()
+                        : WatchMessages.Entry.of(changed.topic(), encoded);
+        int partitions = 0;
+        for (String name : candidates) {
+            ChangedTopic changed = topics.get(name);
+            if (changed != null && watcher.follows(name)) {
+                partitions += Math.max(1, entry.apply(changed).partitions());
+            }
+        }
+        if (partitions == 0 && brokers.isEmpty() && !Iterables.any(removedTopics.values(), watcher::follows)) {
+            return null;
+        }
+        return new WatchMessages(
+                withoutTopics(watcher.listener, watcher::follows),
+                candidates.stream()
+                        .filter(topics::containsKey)
+                        .filter(watcher::follows)
+                        .map(topics::get)
+                        .map(entry),
+                partitions);
+    }
+
+    private WatchResponse.Builder withoutTopics(ClientListener listener, Predicate<String> followed) {
+        WatchResponse.Builder view = WatchMessages.empty(after);
         for (int id : brokers) {
             after.brokers()
                     .broker(id)
@@ -106,30 +194,11 @@ final class WatchDelta {
                             broker -> view.addBrokers(ClusterViews.broker(broker, after.brokerConfigs(), listener)),
                             () -> view.addRemovedBrokers(id));
         }
-        for (TopicId id : topics) {
-            after.topics()
-                    .withId(id)
-                    .filter(topic -> followed.test(topic.name()))
-                    .ifPresent(topic -> view.addTopics(ClusterViews.topic(topic)));
-        }
         removedTopics.forEach((id, name) -> {
             if (followed.test(name)) {
                 view.addRemovedTopics(Ids.bytes(id));
             }
         });
-        boolean empty = view.getBrokersCount() == 0
-                && view.getRemovedBrokersCount() == 0
-                && view.getTopicsCount() == 0
-                && view.getRemovedTopicsCount() == 0;
-        return empty ? Optional.empty() : Optional.of(view.build());
-    }
-
-    /** A message at the image's revision, without content. */
-    static WatchResponse.Builder response(MetadataImage image, int controllerId) {
-        return WatchResponse.newBuilder()
-                .setHistoryId(image.historyId())
-                .setRevision(image.revision())
-                .setClusterId(image.clusterId())
-                .setControllerId(controllerId);
+        return view;
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.metadata;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.proto.v1.WatchResponse;
 
@@ -13,7 +14,8 @@ public interface WatchSink {
 
     boolean isCancelled();
 
-    void send(WatchResponse response);
+    /** @param response a serialized {@link WatchResponse} */
+    void send(ByteString response);
 
     void fail(FlotillaError error);
 }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.rpc.admin;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.broker.request.api.metadata.WatchSink;
 import io.flotilla.broker.request.rpc.ServiceBuilder;
@@ -7,7 +8,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.MetadataServiceGrpc;
-import io.flotilla.proto.v1.WatchResponse;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -19,15 +19,15 @@ public final class MetadataService {
     public static ServerServiceDefinition definition(MetadataApi api, String listener, Clock clock) {
         return new ServiceBuilder(MetadataServiceGrpc.getServiceDescriptor(), listener, clock)
                 .unary(MetadataServiceGrpc.getDescribeQuorumMethod(), api::describeQuorum)
-                .cancellable(MetadataServiceGrpc.getDescribeMethod(), api::describe)
+                .cancellable(SerializedResponses.of(MetadataServiceGrpc.getDescribeMethod()), api::describeEncoded)
                 .add(
-                        MetadataServiceGrpc.getWatchMethod(),
+                        SerializedResponses.of(MetadataServiceGrpc.getWatchMethod()),
                         caller -> ServerCalls.asyncServerStreamingCall((request, stream) ->
-                                api.watch(request, caller, new Sink((ServerCallStreamObserver<WatchResponse>) stream))))
+                                api.watch(request, caller, new Sink((ServerCallStreamObserver<ByteString>) stream))))
                 .build();
     }
 
-    private record Sink(ServerCallStreamObserver<WatchResponse> stream) implements WatchSink {
+    private record Sink(ServerCallStreamObserver<ByteString> stream) implements WatchSink {
         @Override
         public void setHandlers(Runnable onReady, Runnable onCancel) {
             stream.setOnReadyHandler(onReady);
@@ -45,7 +45,7 @@ public final class MetadataService {
         }
 
         @Override
-        public void send(WatchResponse response) {
+        public void send(ByteString response) {
             stream.onNext(response);
         }
 

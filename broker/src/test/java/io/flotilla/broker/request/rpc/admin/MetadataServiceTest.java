@@ -22,6 +22,8 @@ import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.broker.request.api.metadata.WatchManager;
+import io.flotilla.broker.request.network.LargeResponses;
+import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.rpc.InProcessBroker;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.delta.MetadataRecord;
@@ -69,7 +71,8 @@ class MetadataServiceTest {
         }
     });
     private final GrpcChannels channels = quorum.channels();
-    private final WatchManager watch = new WatchManager(loop, () -> 2, 256 << 20);
+    private final MemoryBudget budget = new MemoryBudget(256 << 20, 10_000, loop);
+    private final WatchManager watch = new WatchManager(loop, () -> 2, budget);
     private final MetadataStage stage = new MetadataStage(loop, watch);
     private final InProcessBroker broker = new InProcessBroker(MetadataService.definition(
             new MetadataApi(
@@ -80,7 +83,8 @@ class MetadataServiceTest {
                             loop,
                             loop,
                             new GrpcControllerClient(channels, new ActiveController(quorum.endpoints()), 1, 10_000)),
-                    Authorizer.DISABLED),
+                    Authorizer.DISABLED,
+                    new LargeResponses(loop, budget)),
             "CLIENT",
             loop));
     private final MetadataServiceGrpc.MetadataServiceFutureStub metadata =
