@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +32,27 @@ class MainTest {
 
         assertThat(err.toString().lines().findFirst().orElseThrow()).contains(message);
         assertThat(code).isEqualTo(2);
+        assertThat(work).isEmptyDirectory();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "scale --size=9, between 10 and 100000",
+        "scale --size=100000, add --one-size",
+        "scale --nodes=2, must be 1 or 3",
+        "scale leaders --nodes=1, need --nodes 3",
+        "scale delete, delete-records",
+        "silent-failover --rounds=0, between 1 and 1000",
+        "silent-failover leader, controller"
+    })
+    void anInvalidScaleOrFailoverArgumentIsAUsageError(String arguments, String message, @TempDir Path work) {
+        StringWriter err = new StringWriter();
+        List<String> all = new ArrayList<>(List.of(arguments.split(" ", -1)));
+        all.addAll(List.of("--flotilla-lib=.", "--bench-lib=.", "--kafka=.", "--work=" + work));
+
+        assertThat(Main.commandLine().setErr(new PrintWriter(err)).execute(all.toArray(String[]::new)))
+                .isEqualTo(2);
+        assertThat(err.toString()).contains(message);
         assertThat(work).isEmptyDirectory();
     }
 

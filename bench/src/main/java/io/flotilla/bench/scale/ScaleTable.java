@@ -76,7 +76,7 @@ final class ScaleTable {
     }
 
     private static String ratio(double value, boolean missed) {
-        return Double.isFinite(value) ? String.format(Locale.ROOT, missed ? "**%.1f×**" : "%.1f×", value) : "–";
+        return Double.isFinite(value) ? String.format(Locale.ROOT, missed ? "**%.2f×**" : "%.2f×", value) : "–";
     }
 
     private static List<String> header(String... columns) {

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -217,6 +218,7 @@ final class TopicSet {
         Map<TopicPartition, Queue<Acknowledged>> queues = new HashMap<>();
         Function<TopicPartition, Queue<Acknowledged>> unread =
                 partition -> queues.computeIfAbsent(partition, key -> new ArrayDeque<>(acknowledged(key)));
+        var verified = new AtomicInteger();
         Function<TopicPartition, FetchPartition> entry = partition -> new FetchPartition()
                 .setPartition(partition.partition())
                 .setFetchOffset(unread.apply(partition).element().offset())
@@ -233,19 +235,23 @@ final class TopicSet {
                 .responses().stream()
                         .flatMap(topic -> topic.partitions().stream()
                                 .map(each -> new Router.Reply(
-                                        topic.topic(),
-                                        each.partitionIndex(),
-                                        each.errorCode(),
-                                        partition -> consume(partition, each, unread.apply(partition)))));
+                                        topic.topic(), each.partitionIndex(), each.errorCode(), partition -> {
+                                            verified.addAndGet(consume(partition, each, unread.apply(partition)));
+                                            return true;
+                                        })));
         List<TopicPartition> pending = new ArrayList<>(partitions);
         while (!pending.isEmpty()) {
             router.callLeaders(pending, Router.POLL_PARTITIONS, encoder, decoder);
             pending.removeIf(partition -> unread.apply(partition).isEmpty());
+            // A full response omits some partitions, so only a pass without any record waits.
+            if (verified.getAndSet(0) == 0) {
+                deadline.backOff(pending.size() + " partitions do not return their records");
+            }
         }
     }
 
-    /** Removes the fetched records from {@code unread}, and returns whether there were any. */
-    private static boolean consume(
+    /** Removes the fetched records from {@code unread}, and returns their number. */
+    private static int consume(
             TopicPartition partition, FetchResponseData.PartitionData fetched, Queue<Acknowledged> unread) {
         int before = unread.size();
         for (var record : FetchResponse.recordsOrFail(fetched).records()) {
@@ -258,6 +264,6 @@ final class TopicSet {
                 }
             }
         }
-        return unread.size() < before;
+        return before - unread.size();
     }
 }
