@@ -2,6 +2,7 @@
   <appender name="STDOUT" class="io.flotilla.server.StallTolerantAppender">
     <filter class="io.flotilla.server.RaftShutdownLogFilter"/>
     <filter class="io.flotilla.server.ClosedStreamLogFilter"/>
+    <filter class="io.flotilla.server.RepeatedLineFilter"/>
     <file>${FLOTILLA_LOG_FILE:-}</file>
     <maxFileSize>${FLOTILLA_LOG_FILE_MAX_SIZE:-64MB}</maxFileSize>
     <encoder class="io.flotilla.server.EscapingEncoder">

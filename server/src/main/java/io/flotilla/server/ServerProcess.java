@@ -59,6 +59,7 @@ public final class ServerProcess {
                     .addShutdownHook(new Thread(
                             () -> {
                                 node.close();
+                                StallTolerantAppender.flushAll();
                                 stopped.countDown();
                             },
                             "shutdown"));
@@ -66,6 +67,7 @@ public final class ServerProcess {
         } catch (ConfigException | StartupException e) {
             LOG.error(FatalFaultHandler.FATAL, "cannot start: {}", e.getMessage());
             LOG.debug("cause of the startup failure", e);
+            StallTolerantAppender.flushAll();
             return 1;
         }
         try {

@@ -1,9 +1,11 @@
 package io.flotilla.server;
 
+import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.util.FileSize;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.flotilla.broker.request.security.AuditLog;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -12,11 +14,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.LoggerFactory;
 
 /**
- * A console appender that does not block the node when its output goes to a hung disk. Unlike with Logback's
- * AsyncAppender, callers normally wait until their line is written, so a halt or a kill loses none. After a write times
- * out, they stop waiting until the queue has drained. Configured in logback-server.xml.
+ * A console appender that writes on its own thread, so that no loop waits for the output. Callers wait only for the
+ * reason of a halt, and for audit records, which a kill must not lose. After such a write times out, audit records are
+ * not awaited until the queue has drained. Configured in logback-server.xml.
  */
 public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> {
     static final int QUEUED_LINES_MAX = 10_000;
@@ -65,14 +68,34 @@ public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> 
     @Override
     protected void subAppend(ILoggingEvent event) {
         byte[] line = getEncoder().encode(event);
+        if (event.getMarkerList() != null && event.getMarkerList().contains(FatalFaultHandler.FATAL)) {
+            writeAndWait(line, FATAL_WAIT_MS);
+        } else if (!stalled && AuditLog.LOGGER.equals(event.getLoggerName())) {
+            writeAndWait(line, WAIT_MS);
+        } else {
+            writer.execute(() -> write(line));
+        }
+    }
+
+    /** Waits for the queued lines of every such appender. Call before the process exits. */
+    static void flushAll() {
+        if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+            context.getLoggerList()
+                    .forEach(logger -> logger.iteratorForAppenders().forEachRemaining(each -> {
+                        if (each instanceof StallTolerantAppender appender) {
+                            appender.writeAndWait(new byte[0], FATAL_WAIT_MS);
+                        }
+                    }));
+        }
+    }
+
+    private void writeAndWait(byte[] line, long waitMs) {
         CountDownLatch written = new CountDownLatch(1);
         writer.execute(() -> {
             write(line);
             written.countDown();
         });
-        boolean fatal = event.getMarkerList() != null && event.getMarkerList().contains(FatalFaultHandler.FATAL);
-        long waitMs = fatal ? FATAL_WAIT_MS : WAIT_MS;
-        if ((fatal || !stalled) && !Uninterruptibles.awaitUninterruptibly(written, waitMs, TimeUnit.MILLISECONDS)) {
+        if (!Uninterruptibles.awaitUninterruptibly(written, waitMs, TimeUnit.MILLISECONDS)) {
             stalled = true;
             writer.execute(() -> write(new byte[0])); // clears the flag if the line was written just now
         }

@@ -6,7 +6,9 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.encoder.EchoEncoder;
+import io.flotilla.broker.request.security.AuditLog;
 import java.io.ByteArrayOutputStream;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -14,6 +16,35 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
 class StallTolerantAppenderTest {
+    @Test
+    void onlyAnAuditRecordMakesItsCallerWait() {
+        var thaw = new CompletableFuture<Boolean>();
+        var appender = new StallTolerantAppender();
+        appender.setContext(new LoggerContext());
+        appender.setEncoder(new EchoEncoder<>());
+        appender.start();
+        appender.setOutputStream(new ByteArrayOutputStream() {
+            @Override
+            public void write(byte[] line) {
+                thaw.join();
+            }
+        });
+
+        assertThat(waitsToLog(appender, "io.flotilla.broker")).isZero();
+        assertThat(waitsToLog(appender, AuditLog.LOGGER)).isPositive();
+        thaw.complete(true);
+    }
+
+    private static long waitsToLog(StallTolerantAppender appender, String logger) {
+        var event = new LoggingEvent();
+        event.setLoggerName(logger);
+        var threads = ManagementFactory.getThreadMXBean();
+        long id = Thread.currentThread().getId();
+        long before = threads.getThreadInfo(id).getWaitedCount();
+        appender.doAppend(event);
+        return threads.getThreadInfo(id).getWaitedCount() - before;
+    }
+
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void aHungOutputBlocksNoCallerAndGetsTheQueuedLinesLater() {

@@ -24,6 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /** Logs denials and administrative changes to the logger {@code io.flotilla.audit}, one line each. Thread-safe. */
 public final class AuditLog {
+    public static final String LOGGER = "io.flotilla.audit";
+
     /** Any client can cause denials, so they must not be able to fill the disk. */
     static final int DENIALS_PER_SECOND_MAX = 100;
 
@@ -43,7 +45,7 @@ public final class AuditLog {
     }
 
     public static AuditLog toLogger(Clock clock) {
-        return new AuditLog(LoggerFactory.getLogger("io.flotilla.audit")::info, clock);
+        return new AuditLog(LoggerFactory.getLogger(LOGGER)::info, clock);
     }
 
     void denied(CallContext caller, AclOperation operation, Resource resource) {
