@@ -168,8 +168,8 @@ final class LogDirectories implements AutoCloseable {
         if (scrub.bytesPerSecond() == 0) {
             return;
         }
-        ScrubScheduler.Settings settings =
-                new ScrubScheduler.Settings(scrub.bytesPerSecond(), TimeUnit.MILLISECONDS.toNanos(scrub.intervalMs()));
+        ScrubScheduler.Settings settings = new ScrubScheduler.Settings(
+                scrub.bytesPerSecond(), TimeUnit.MILLISECONDS.toNanos(scrub.intervalMs()), scrub.scales());
         for (LogDirectory directory : all()) {
             ScrubScheduler scheduler =
                     new ScrubScheduler(new LogScrubber(directory, comparator), settings, clock.nanos());

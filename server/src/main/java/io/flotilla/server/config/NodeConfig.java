@@ -128,8 +128,9 @@ public record NodeConfig(
      *
      * @param bytesPerSecond 0 disables scrubbing
      * @param intervalMs between the end of one pass and the start of the next
+     * @param scales the rate is not configured, and rises with the directory's size
      */
-    public record Scrub(int bytesPerSecond, int intervalMs) {}
+    public record Scrub(int bytesPerSecond, int intervalMs, boolean scales) {}
 
     /**
      * The settings of broker liveness and replication.
@@ -282,7 +283,8 @@ public record NodeConfig(
                 properties.number(ServerKey.LOG_OPEN_FILES_MAX),
                 new Scrub(
                         properties.number(ServerKey.LOG_SCRUB_BYTES_PER_SECOND),
-                        properties.number(ServerKey.LOG_SCRUB_INTERVAL_MS)),
+                        properties.number(ServerKey.LOG_SCRUB_INTERVAL_MS),
+                        !properties.isGiven(ServerKey.LOG_SCRUB_BYTES_PER_SECOND)),
                 CleanerConfig.of(properties));
     }
 

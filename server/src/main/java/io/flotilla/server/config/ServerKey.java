@@ -368,7 +368,8 @@ public enum ServerKey {
             "1048576",
             ValueCheck.between(0, Integer.MAX_VALUE),
             "rate at which each log directory is scrubbed (reread and compared with other replicas), "
-                    + "including the reads on those replicas; 0 disables scrubbing"),
+                    + "including the reads on those replicas; 0 disables scrubbing. If unset, it rises to the "
+                    + "directory's size per week, at most 32 MiB/s"),
     LOG_SCRUB_INTERVAL_MS(
             "log.scrub.interval.ms",
             "86400000",

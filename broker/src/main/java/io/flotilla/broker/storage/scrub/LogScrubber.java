@@ -51,6 +51,10 @@ public final class LogScrubber {
         return directory.name();
     }
 
+    long storedBytes() {
+        return directory.usage().bytes();
+    }
+
     DirectoryHealth health() {
         return directory.health();
     }

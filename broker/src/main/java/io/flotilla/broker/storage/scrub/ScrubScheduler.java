@@ -16,22 +16,39 @@ public final class ScrubScheduler {
     /** The most steps per tick. The byte budget alone is no bound, because empty logs use none of it. */
     private static final int STEPS_MAX = 1_000;
 
+    private static final long WEEK_SECONDS = TimeUnit.DAYS.toSeconds(7);
+    /** A fraction of what one hard disk reads. */
+    private static final long SCALED_BYTES_PER_SECOND_MAX = 32 << 20;
+    /** Summing a directory's size visits every log. */
+    private static final long RESCALE_NANOS = TimeUnit.MINUTES.toNanos(10);
+
     private final LogScrubber scrub;
     private final Settings settings;
     private boolean reading;
     private long beginAtNanos;
     private long begunNanos;
     private long refilledAtNanos;
+    private long scaledAtNanos;
+    private long bytesPerSecond;
     /** The token bucket; negative after an oversized batch. */
     private double budgetBytes;
 
-    /** The read rate, at least 1, and the pause between passes. */
-    public record Settings(long bytesPerSecond, long pauseNanos) {
+    /** The read rate, at least 1, and the pause between passes. With {@code scales}, that rate is a minimum. */
+    public record Settings(long bytesPerSecond, long pauseNanos, boolean scales) {
+        public Settings(long bytesPerSecond, long pauseNanos) {
+            this(bytesPerSecond, pauseNanos, false);
+        }
+
         public Settings {
             if (bytesPerSecond < 1 || pauseNanos < 0) {
                 throw new IllegalArgumentException("scrub rate " + bytesPerSecond
                         + " bytes/s must be at least 1, and interval " + pauseNanos + " ns must not be negative");
             }
+        }
+
+        long rateFor(long storedBytes) {
+            return Math.max(
+                    bytesPerSecond, scales ? Math.min(SCALED_BYTES_PER_SECOND_MAX, storedBytes / WEEK_SECONDS) : 0);
         }
     }
 
@@ -49,7 +66,10 @@ public final class ScrubScheduler {
         if (!reading) {
             return;
         }
-        double second = settings.bytesPerSecond();
+        if (nowNanos - scaledAtNanos >= RESCALE_NANOS) {
+            scale(nowNanos);
+        }
+        double second = bytesPerSecond;
         budgetBytes = Math.min(second, budgetBytes + (nowNanos - refilledAtNanos) / SECOND_NANOS * second);
         refilledAtNanos = nowNanos;
         for (int steps = 0; steps < STEPS_MAX && budgetBytes > 0 && !scrub.isDone() && !scrub.isWaiting(); steps++) {
@@ -63,13 +83,19 @@ public final class ScrubScheduler {
         }
     }
 
+    private void scale(long nowNanos) {
+        scaledAtNanos = nowNanos;
+        bytesPerSecond = settings.rateFor(scrub.storedBytes());
+    }
+
     private void begin(long nowNanos) {
         reading = true;
         begunNanos = nowNanos;
         refilledAtNanos = nowNanos;
         budgetBytes = 0;
+        scale(nowNanos);
         scrub.begin();
-        LOG.debug("Scrub of {}: started at {} bytes/s", scrub.name(), settings.bytesPerSecond());
+        LOG.debug("Scrub of {}: started at {} bytes/s", scrub.name(), bytesPerSecond);
     }
 
     private void end(long nowNanos) {

@@ -146,6 +146,18 @@ class LogScrubberTest {
     }
 
     @Test
+    void onlyTheDefaultRateFollowsTheStoredBytes() {
+        long tenTerabytes = 10_000_000_000_000L;
+        var scaling = new ScrubScheduler.Settings(1 << 20, 0, true);
+
+        assertThat(scaling.rateFor(1 << 30)).isEqualTo(1 << 20);
+        assertThat(tenTerabytes / scaling.rateFor(tenTerabytes)).isEqualTo(7 * 86_400);
+        assertThat(scaling.rateFor(10 * tenTerabytes)).isEqualTo(32 << 20);
+        assertThat(new ScrubScheduler.Settings(1 << 20, 0).rateFor(tenTerabytes))
+                .isEqualTo(1 << 20);
+    }
+
+    @Test
     void scrubKeepsToItsRateAndRestartsAfterTheInterval() {
         long bytes = log(FIRST).view().sizeBytes();
         var scheduler = new ScrubScheduler(scrub, new ScrubScheduler.Settings(1_000, 10 * SECOND), 0);
