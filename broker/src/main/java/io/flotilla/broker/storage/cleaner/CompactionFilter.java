@@ -27,6 +27,11 @@ final class CompactionFilter implements BatchFilter {
     private long keyless;
     private long unreadable;
 
+    /** The offset range of the records that supersede one that could not be removed. Its tombstones never expire. */
+    private long firstPinned = Long.MAX_VALUE;
+
+    private long lastPinned = -1;
+
     /**
      * The range and times of a cleaning.
      *
@@ -83,7 +88,8 @@ final class CompactionFilter implements BatchFilter {
     }
 
     private @Nullable ByteBuffer filterRecords(BatchView batch) {
-        long horizonMs = batch.deleteHorizonMs();
+        boolean pinned = batch.baseOffset() <= lastPinned && batch.lastOffset() >= firstPinned;
+        long horizonMs = pinned ? Long.MAX_VALUE : batch.deleteHorizonMs();
         var kept = new BitSet();
         boolean tombstones = false;
         int withoutKey = 0;
@@ -108,11 +114,31 @@ final class CompactionFilter implements BatchFilter {
         long newHorizonMs = !tombstones
                 ? BatchRewrite.NO_HORIZON
                 : horizonMs == BatchRewrite.NO_HORIZON ? scope.horizonMs() : horizonMs;
-        if (count == batch.recordCount() && newHorizonMs == horizonMs) {
+        if (count == batch.recordCount() && newHorizonMs == batch.deleteHorizonMs()) {
             return batch.entry();
         }
         var rewritten = BatchRewrite.compact(batch, kept, newHorizonMs, keepEncoding);
-        return rewritten == null ? batch.entry() : rewritten;
+        if (rewritten == null) { // a horizon lengthens every timestamp delta; without one, the tombstones stay
+            rewritten = BatchRewrite.compact(batch, kept, BatchRewrite.NO_HORIZON, keepEncoding);
+        }
+        if (rewritten == null) {
+            recordsKept += batch.recordCount() - count;
+            pinSuccessors(batch);
+            return batch.entry();
+        }
+        return rewritten;
+    }
+
+    /** Later cleanings will not know that these records are superseded, so the tombstones must record it. */
+    private void pinSuccessors(BatchView batch) {
+        for (var records = RecordReader.of(batch); records.next(); ) {
+            var key = records.key();
+            long successor = key == null ? -1 : latest.latest(key);
+            if (successor > batch.lastOffset()) {
+                firstPinned = Math.min(firstPinned, successor);
+                lastPinned = Math.max(lastPinned, successor);
+            }
+        }
     }
 
     private boolean isPast(long horizonMs) {
