@@ -132,6 +132,7 @@ public final class FlushTask {
 
     private void syncAll() {
         for (var segment : segments) {
+            segment.createDeferredFile();
             segment.sync();
         }
         storage.checkpoint().syncJournaledSegment(segments); // retention may have removed it from the log

@@ -17,17 +17,19 @@ public final class IndexRepair {
 
     /** Rewrites the files that recovery or a reader found unusable. No I/O if there are none. */
     public static void repairKnown(PartitionLog log) {
-        repair(log, LogSegment::isIndexFileInvalid);
+        repair(log, 0, Long.MAX_VALUE, LogSegment::isIndexFileInvalid);
     }
 
     /** Checks, and if necessary rewrites, the files of the segments that end in {@code (from, to]}. */
     public static void check(PartitionLog log, long from, long to) {
-        repair(log, segment -> segment.nextOffset() > from && segment.nextOffset() <= to);
+        repair(log, from, to, segment -> true);
     }
 
-    private static void repair(PartitionLog log, Predicate<LogSegment> wanted) {
+    private static void repair(PartitionLog log, long from, long to, Predicate<LogSegment> wanted) {
         var view = log.view();
-        for (var segment : view.segmentsBelow(log.indexFilesEnd())) {
+        var rolled = view.segmentsBelow(Math.min(to, log.indexFilesEnd()));
+        for (int i = view.segmentsBelow(from).size(); i < rolled.size(); i++) {
+            var segment = rolled.get(i);
             if (wanted.test(segment) && log.corruption() == null && segment.retain()) {
                 try {
                     segment.onIndexRepairEnded(segment.checkIndexFile() == null && rewrite(log, view, segment));

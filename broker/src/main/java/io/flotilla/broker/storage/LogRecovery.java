@@ -255,20 +255,23 @@ public final class LogRecovery {
         if (floor == null || floor.baseOffset() == offset) {
             return floor != null;
         }
-        var summary = storedSummary(floor);
+        var summary = storedSummary(floor, ACTIVE);
         return summary != null && summary.nextOffset() == offset && summary.sizeBytes() <= floor.fileBytes();
     }
 
-    private @Nullable SegmentSummary storedSummary(LogSegment segment) {
-        boolean hasIndex = files.contains(LogFileNames.name(segment.baseOffset(), LogFileNames.INDEX));
-        return hasIndex ? segment.storedSummary() : null;
+    private @Nullable SegmentSummary storedSummary(LogSegment segment, long followedAt) {
+        if (!files.contains(LogFileNames.name(segment.baseOffset(), LogFileNames.INDEX))) {
+            return null;
+        }
+        return followedAt == ACTIVE ? segment.storedSummary() : segment.storedBounds(followedAt);
     }
 
     /** Loads a segment from its index and scans the remainder. Returns the defect, if any. */
     private @Nullable String load(LogSegment segment, long followedAt, long start) {
         segment.chargeIndexTo(storage.config().indexes());
-        var summary = storedSummary(segment);
-        if (summary != null && trusted(summary, segment, followedAt, start)) {
+        var summary = storedSummary(segment, followedAt);
+        long fileBytes = segment.fileBytes();
+        if (summary != null && trusted(summary, fileBytes, followedAt, start)) {
             segment.restore(summary, followedAt != ACTIVE);
             if (followedAt == ACTIVE) {
                 segment.loadFirstTimestamp();
@@ -278,7 +281,7 @@ public final class LogRecovery {
             segment.deleteIndexFile(); // written again when the segment rolls
         }
         folderChanged |= summary == null && followedAt != ACTIVE; // a cleaner's swap may not be durable yet
-        if (segment.sizeBytes() == segment.fileBytes()) {
+        if (segment.sizeBytes() == fileBytes) {
             return null;
         }
         int epoch = segment.nextOffset() > start ? Math.max(0, epochs.latest()) : 0;
@@ -288,7 +291,7 @@ public final class LogRecovery {
         bytesRead += segment.sizeBytes() - known;
         return defect == null
                 ? null
-                : segment.path() + " at byte " + scan.position() + " of " + segment.fileBytes() + ": " + defect;
+                : segment.path() + " at byte " + scan.position() + " of " + fileBytes + ": " + defect;
     }
 
     /** A read error in a log already marked corrupt is expected, and must not fail the directory. */
@@ -321,12 +324,10 @@ public final class LogRecovery {
      * An index is trusted only for data that the producer snapshot covers: a whole rolled segment, or the active one up
      * to a clean shutdown. A rolled segment's index is stale unless it ends where the next segment starts.
      */
-    private static boolean trusted(SegmentSummary summary, LogSegment segment, long followedAt, long start) {
+    private static boolean trusted(SegmentSummary summary, long fileBytes, long followedAt, long start) {
         return followedAt == ACTIVE
-                ? summary.nextOffset() == start && summary.sizeBytes() <= segment.fileBytes()
-                : summary.nextOffset() == followedAt
-                        && followedAt <= start
-                        && summary.sizeBytes() == segment.fileBytes();
+                ? summary.nextOffset() == start && summary.sizeBytes() <= fileBytes
+                : summary.nextOffset() == followedAt && followedAt <= start && summary.sizeBytes() == fileBytes;
     }
 
     /** Ends the log at a defect, before segment {@code rest}. Truncates a torn write; changes no file if corrupt. */

@@ -1,15 +1,20 @@
 package io.flotilla.broker.storage;
 
 import io.flotilla.broker.storage.segment.LogSegment;
+import io.flotilla.broker.storage.segment.SegmentList;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.Invariant;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The segments of a log in offset order; the last is the active segment. Owned by the log's loop thread. */
 public final class LogSegments {
     private final LogStorage storage;
     private final ArrayList<LogSegment> segments;
+
+    /** Null from a change of the list until the next {@link #snapshot}. */
+    private @Nullable SegmentList snapshot;
 
     /** The number of segment files created so far. Each needs an fsync of the folder to be durable. */
     private long folderChanges;
@@ -29,8 +34,11 @@ public final class LogSegments {
         return folderChanges;
     }
 
-    LogSegment[] toArray() {
-        return segments.toArray(LogSegment[]::new);
+    SegmentList snapshot() {
+        if (snapshot == null) {
+            snapshot = new SegmentList(segments.toArray(LogSegment[]::new));
+        }
+        return snapshot;
     }
 
     List<LogSegment> all() {
@@ -76,15 +84,21 @@ public final class LogSegments {
     }
 
     void roll(long baseOffset) {
-        segments.add(create(baseOffset));
+        add(LogSegment.create(
+                storage.disk(), storage.folder(), baseOffset, storage.config().indexIntervalBytes()));
     }
 
-    private LogSegment create(long baseOffset) {
+    /** Rolls without I/O; see {@link LogSegment#createDeferredFile}. */
+    void rollDeferred(long baseOffset) {
+        add(LogSegment.deferred(
+                storage.disk(), storage.folder(), baseOffset, storage.config().indexIntervalBytes()));
+    }
+
+    private void add(LogSegment segment) {
         folderChanges++;
-        var segment = LogSegment.create(
-                storage.disk(), storage.folder(), baseOffset, storage.config().indexIntervalBytes());
         segment.chargeIndexTo(storage.config().indexes());
-        return segment;
+        segments.add(segment);
+        snapshot = null;
     }
 
     /**
@@ -94,6 +108,7 @@ public final class LogSegments {
     void removeAbove(long offset) {
         boolean removed = false;
         while (segments.size() > 1 && active().baseOffset() > offset) {
+            snapshot = null;
             segments.remove(segments.size() - 1).delete();
             removed = true;
         }
@@ -110,18 +125,20 @@ public final class LogSegments {
         segments.clear();
         storage.logFolder().create();
         storage.disk().syncDirectory(storage.folder());
-        segments.add(create(baseOffset));
+        roll(baseOffset);
         storage.syncFolder();
     }
 
     /** Removes and releases the inactive segments entirely below the log start offset. */
     List<LogSegment> takeBelow(long logStart) {
-        var taken = new ArrayList<LogSegment>();
-        while (segments.size() > 1 && segments.get(1).baseOffset() <= logStart) {
-            var oldest = segments.remove(0);
-            oldest.releaseFromLog();
-            taken.add(oldest);
+        if (!holdsBelow(logStart)) {
+            return List.of();
         }
+        var below = segments.subList(0, segments.size() - from(logStart).size());
+        var taken = List.copyOf(below);
+        below.clear();
+        snapshot = null;
+        taken.forEach(LogSegment::releaseFromLog);
         return taken;
     }
 
@@ -143,6 +160,7 @@ public final class LogSegments {
                 segments);
         segments.subList(first, first + old.size()).clear();
         segments.add(first, by);
+        snapshot = null;
         by.chargeIndexTo(storage.config().indexes());
     }
 

@@ -42,6 +42,20 @@ public record LogStorage(
 
         /** Durably replaces the offsets, evaluating them while no {@link #lower} runs. Any thread. */
         void replace(Supplier<LogOffsets> offsets);
+
+        /** As {@link #replace}, but may write nothing if the log start offset is durable already. */
+        default void replaceStart(Supplier<LogOffsets> offsets) {
+            replace(offsets);
+        }
+
+        /**
+         * Announces a {@link #lower}, so that another log's write can include it. The log must take no append and begin
+         * no flush in between. Blocks.
+         */
+        default void stageLower(LogOffsets offsets) {}
+
+        /** Announces a {@link #replace}, so that another log's write can include it. Blocks. */
+        default void stageReplace(Supplier<LogOffsets> offsets) {}
     }
 
     public String folder() {

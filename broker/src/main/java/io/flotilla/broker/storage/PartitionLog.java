@@ -15,13 +15,16 @@ import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one partition. The partition loop appends, truncates, and begins and completes flushes; readers on any
- * thread use the published {@link #view}. A {@link DiskException} takes the directory offline unless its kind is FULL
- * and the operation had no effect or, like a failed append, could be rolled back.
+ * The log of one partition. The partition loop appends, and begins and completes flushes. It does not use the log while
+ * another thread runs the steps of a truncation. Readers on any thread use the published {@link #view}. A
+ * {@link DiskException} takes the directory offline unless its kind is FULL and the operation had no effect or, like a
+ * failed append, could be rolled back.
  */
 public final class PartitionLog {
     private final LogStorage storage;
@@ -51,6 +54,9 @@ public final class PartitionLog {
     /** The directory's defaults with the topic's overrides. */
     private volatile LogConfig config;
 
+    /** Guarded by this. A shutdown that has timed out can overtake the steps of a truncation. */
+    private boolean closed;
+
     PartitionLog(LogStorage storage, LogRecovery.Result recovered, LogOffsets checkpointed) {
         this.storage = storage;
         this.segments = new LogSegments(storage, recovered.segments());
@@ -66,7 +72,8 @@ public final class PartitionLog {
         this.view = newView();
         uncommittedMarkers.load(segments.all(), highWatermark, producers.lastMarkerOffset());
         this.stableOffset = lastStableOffset(Math.min(highWatermark, logEnd));
-        this.pendingDeletion = new SegmentsPendingDeletion(storage, logStart, this::offsets, () -> config.retention());
+        this.pendingDeletion =
+                new SegmentsPendingDeletion(storage, logStart, this::offsets, () -> config.retention(), this::view);
         this.compaction = new CompactionState(this, storage, indexFiles, () -> config);
         producers.attach();
     }
@@ -128,7 +135,7 @@ public final class PartitionLog {
         return limits.compaction().policy().deletes()
                 ? Math.max(
                         shareRetention.startForSpace(now, end),
-                        limits.retention().startOf(now.extents(), end, nowMs))
+                        limits.retention().startOf(now.extents(), now.sizeBytes(), end, nowMs))
                 : now.logStart();
     }
 
@@ -371,8 +378,35 @@ public final class PartitionLog {
         return plan.appliesTo(segments, logEnd);
     }
 
-    /** As {@link #truncateTo}, but reads no segment if the plan is current and its read has succeeded. */
-    public long truncate(TruncationPlan plan) {
+    /**
+     * {@link #truncateTo} for a current plan, as blocking steps. Logs whose first steps have run share one checkpoint
+     * write. Reads no segment if the plan's read has succeeded.
+     */
+    public List<Runnable> truncationSteps(TruncationPlan plan) {
+        var planned = plan.result();
+        return planned == null || plan.offset() >= logEnd
+                ? steps(() -> truncate(plan))
+                : steps(() -> stageTruncation(planned.cut().end()), () -> truncate(plan));
+    }
+
+    /** {@link #truncateTransaction}, as blocking steps. */
+    public List<Runnable> transactionTruncationSteps(long firstOffset) {
+        return steps(() -> truncateTransaction(firstOffset));
+    }
+
+    private List<Runnable> steps(Runnable... steps) {
+        return Stream.of(steps).<Runnable>map(step -> () -> runStep(step)).toList();
+    }
+
+    private synchronized void runStep(Runnable step) {
+        if (closed) {
+            throw new DiskException(DiskException.Kind.CLOSED, "log " + folder() + " is closed");
+        }
+        checkWritable();
+        step.run();
+    }
+
+    private long truncate(TruncationPlan plan) {
         long offset = plan.offset();
         checkWritable();
         Invariant.check(
@@ -415,7 +449,8 @@ public final class PartitionLog {
         view = newView();
         var cut = planned != null ? planned.cut() : Truncation.at(segments.containing(offset), offset);
         if (cut.end() < logStart) {
-            return resetTo(cut.end());
+            resetTo(cut.end());
+            return checkpointReset();
         }
         boolean shortens = offset < logEnd;
         if (shortens) {
@@ -441,17 +476,31 @@ public final class PartitionLog {
 
     /** Deletes all records and restarts the log at the offset. Durable on return. */
     public void truncateFullyAndStartAt(long offset) {
-        checkWritable();
-        compaction.abortCleaningAndRun(segments, () -> resetTo(offset));
+        truncateFullyAndStartAt(offset, null);
     }
 
     /** Also installs the producer snapshot, if given. If the disk is full, the snapshot is kept only in memory. */
     public void truncateFullyAndStartAt(long offset, @Nullable ByteBuffer producerSnapshot) {
-        truncateFullyAndStartAt(offset);
+        fullTruncationSteps(offset, producerSnapshot).forEach(Runnable::run);
+    }
+
+    /** {@link #truncateFullyAndStartAt}, as blocking steps that share checkpoint writes with those of other logs. */
+    public List<Runnable> fullTruncationSteps(long offset, @Nullable ByteBuffer producerSnapshot) {
         var adopted = producerSnapshot == null
                 ? null
                 : ProducerState.decode(
                         producerSnapshot.duplicate(), storage.config().producers());
+        return steps(
+                () -> stageTruncation(recoveryPointForReset(offset)),
+                () -> restartAt(offset, adopted),
+                this::checkpointReset);
+    }
+
+    private void restartAt(long offset, @Nullable ProducerState adopted) {
+        compaction.abortCleaningAndRun(segments, () -> resetTo(offset));
+        if (offset < pendingDeletion.checkpointedStart()) {
+            checkpointReset(); // at once: the checkpointed start must not exceed the log's
+        }
         if (adopted != null) {
             adopted.setSnapshotOffset(offset);
             setProducers(adopted);
@@ -460,12 +509,25 @@ public final class PartitionLog {
                 return offset;
             });
         }
+        storage.checkpoint().stageReplace(this::offsets);
+    }
+
+    private long checkpointReset() {
+        return storage.health().runOrFail(() -> {
+            storage.checkpoint().replace(this::offsets);
+            pendingDeletion.onFullTruncation(logStart);
+            return logStart;
+        });
+    }
+
+    /** At most the checkpointed start, so that recovery does not expect the deleted data. */
+    private long recoveryPointForReset(long offset) {
+        return Math.min(pendingDeletion.checkpointedStart(), offset);
     }
 
     private long resetTo(long offset) {
         view = newView();
-        // Lower the recovery point to the checkpointed start, so that recovery does not expect the deleted data.
-        prepareTruncation(Math.min(pendingDeletion.checkpointedStart(), offset), () -> {});
+        prepareTruncation(recoveryPointForReset(offset), () -> {});
         return storage.health().runOrFail(() -> {
             pendingDeletion.beforeFullTruncation();
             IndexFiles.deleteAbove(storage, -1);
@@ -480,20 +542,25 @@ public final class PartitionLog {
             view = newView(); // first: checkpointing the new end with the old start would look like corruption
             durable.restartAt(offset);
             highWatermark = offset;
-            storage.checkpoint().replace(this::offsets);
-            pendingDeletion.onFullTruncation(offset);
             compaction.onFullTruncation(offset);
             return offset;
         });
     }
 
-    /** Lowers every durable offset before data is removed. On a full disk it throws, and nothing is truncated. */
-    private void prepareTruncation(long offset, Runnable announcement) {
+    private LogOffsets lowerOffsets(long offset) {
         durable.lowerTo(offset);
         highWatermark = Math.min(highWatermark, offset);
         stableOffset = Math.min(stableOffset, logStart); // removing a marker reopens its transaction
-        storage.health()
-                .runOrFailUnlessFull(() -> storage.checkpoint().lower(new LogOffsets(logStart, offset, highWatermark)));
+        return new LogOffsets(logStart, offset, highWatermark);
+    }
+
+    private void stageTruncation(long offset) {
+        storage.health().runOrFailUnlessFull(() -> storage.checkpoint().stageLower(lowerOffsets(offset)));
+    }
+
+    /** Lowers every durable offset before data is removed. On a full disk it throws, and nothing is truncated. */
+    private void prepareTruncation(long offset, Runnable announcement) {
+        storage.health().runOrFailUnlessFull(() -> storage.checkpoint().lower(lowerOffsets(offset)));
         storage.health().runOrFailUnlessFull(() -> compaction.truncateCheckpoint(offset));
         storage.health().runOrFailUnlessFull(announcement);
         truncations.begin();
@@ -510,7 +577,8 @@ public final class PartitionLog {
         }
         storage.health().runOrFail(() -> {
             if (offset == logEnd && segments.active().sizeBytes() > 0) {
-                DirectoryHealth.runIfSpace(this::roll); // so that the active segment can be deleted too
+                indexFiles.onRoll(segments.active(), epochs, producers);
+                segments.rollDeferred(logEnd); // so that the active segment can be deleted too
             }
             logStart = offset;
             epochs.truncateFromStart(offset, logEnd);
@@ -585,11 +653,11 @@ public final class PartitionLog {
 
     private LogView newView() {
         return corruption.bound(new LogView(
-                segments.toArray(), logStart, logEnd, segments.active().sizeBytes(), truncations.currentGeneration()));
+                segments.snapshot(), logStart, logEnd, segments.active().sizeBytes(), truncations.currentGeneration()));
     }
 
     /** Flushes the log and, unless replay is cheap, writes its index files. No writes may follow. */
-    public void flushForShutdown() {
+    public synchronized void flushForShutdown() {
         if (corruption() != null || storage.health().isOffline()) {
             return;
         }
@@ -604,7 +672,8 @@ public final class PartitionLog {
     }
 
     /** Closes the files without syncing. */
-    public void close() {
+    public synchronized void close() {
+        closed = true;
         producers.detach();
         pendingDeletion.close();
         compaction.close(segments);

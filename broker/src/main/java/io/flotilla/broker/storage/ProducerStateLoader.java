@@ -65,7 +65,7 @@ public final class ProducerStateLoader {
     private static void replay(
             List<LogSegment> segments, ToIntFunction<LogSegment> sizes, long from, Consumer<BatchView> visitor) {
         for (var segment : segments) {
-            if (segment.nextOffset() > from) {
+            if (segment.nextOffset() > from && segment.exists()) {
                 int position = segment.index().positionAtOrBelow(from - segment.baseOffset());
                 var cursor = new BatchCursor(segment.file(), position, sizes.applyAsInt(segment));
                 for (long expected = segment.baseOffset(); cursor.advance(); expected = cursor.nextOffset()) {

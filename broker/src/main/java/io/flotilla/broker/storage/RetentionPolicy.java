@@ -34,8 +34,8 @@ public record RetentionPolicy(long ms, long bytes, long deleteDelayMs) {
     }
 
     /** The new log start offset: the first offset of the oldest segment to keep, or the log end if there is none. */
-    public long startOf(List<SegmentExtent> segments, long highWatermark, long nowMs) {
-        long excess = bytes == UNLIMITED ? -1 : total(segments) - bytes;
+    public long startOf(List<SegmentExtent> segments, long totalBytes, long highWatermark, long nowMs) {
+        long excess = bytes == UNLIMITED ? -1 : totalBytes - bytes;
         long start = segments.get(0).baseOffset();
         for (var segment : segments) {
             boolean tooMuch = excess >= segment.sizeBytes();
@@ -47,10 +47,6 @@ public record RetentionPolicy(long ms, long bytes, long deleteDelayMs) {
             start = segment.nextOffset();
         }
         return start;
-    }
-
-    private static long total(List<SegmentExtent> segments) {
-        return segments.stream().mapToLong(SegmentExtent::sizeBytes).sum();
     }
 
     private boolean isExpired(SegmentExtent segment, long nowMs) {

@@ -1,6 +1,7 @@
 package io.flotilla.broker.storage;
 
 import io.flotilla.broker.storage.segment.LogSegment;
+import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.model.disk.DiskException;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -18,6 +19,7 @@ public final class SegmentsPendingDeletion {
     private final LogStorage storage;
     private final Supplier<LogOffsets> offsets;
     private final Supplier<RetentionPolicy> retention;
+    private final Supplier<LogView> view;
 
     /** Oldest first. */
     private final ConcurrentLinkedQueue<LogSegment> toRename = new ConcurrentLinkedQueue<>();
@@ -41,11 +43,13 @@ public final class SegmentsPendingDeletion {
             LogStorage storage,
             long checkpointedStart,
             Supplier<LogOffsets> offsets,
-            Supplier<RetentionPolicy> retention) {
+            Supplier<RetentionPolicy> retention,
+            Supplier<LogView> view) {
         this.storage = storage;
         this.checkpointedStart = checkpointedStart;
         this.offsets = offsets;
         this.retention = retention;
+        this.view = view;
     }
 
     /** After a restart the log starts here or later. At most the log start offset. Any thread. */
@@ -58,6 +62,21 @@ public final class SegmentsPendingDeletion {
         var taken = segments.takeBelow(below);
         toRename.addAll(taken);
         return !taken.isEmpty();
+    }
+
+    /** Optional before {@link #markDeleted}: the logs that have called this share one checkpoint write. Blocks. */
+    public synchronized void stage() {
+        runIfOnline(() -> {
+            createSuccessor();
+            storage.checkpoint().stageReplace(offsets);
+        });
+    }
+
+    /** Recovery restores the epochs and producers of an emptied log only if it has a segment file. */
+    private void createSuccessor() {
+        if (!closed) {
+            view.get().activeSegment().createDeferredFile();
+        }
     }
 
     /** Checkpoints the log start offset and renames the queued files. Blocks: not on the loop. */
@@ -100,7 +119,8 @@ public final class SegmentsPendingDeletion {
         if (closed || (segments.isEmpty() && start <= checkpointedStart)) {
             return;
         }
-        storage.checkpoint().replace(offsets);
+        createSuccessor();
+        storage.checkpoint().replaceStart(offsets);
         checkpointedStart = start;
         for (var segment : segments) {
             ignoreMissing(segment::markDeleted);
@@ -121,7 +141,7 @@ public final class SegmentsPendingDeletion {
         return true;
     }
 
-    /** Renames the queued files now, because a full truncation may reuse their offsets. On the loop. */
+    /** Renames the queued files now, because a full truncation may reuse their offsets. */
     synchronized void beforeFullTruncation() {
         if (!toRename.isEmpty()) {
             storage.checkpoint().replace(offsets);
@@ -132,7 +152,7 @@ public final class SegmentsPendingDeletion {
         }
     }
 
-    /** Called on the loop once the new start is checkpointed. */
+    /** Called once the new start is checkpointed. */
     synchronized void onFullTruncation(long offset) {
         checkpointedStart = offset;
     }

@@ -4,6 +4,7 @@ import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.broker.storage.segment.BatchCursor;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.LogSegment;
+import io.flotilla.broker.storage.segment.OffsetIndex;
 import io.flotilla.model.record.BatchCheck;
 import java.nio.ByteBuffer;
 
@@ -17,14 +18,28 @@ import java.nio.ByteBuffer;
  * @param newestOffset base offset of the first batch with that timestamp
  */
 record Truncation(LogSegment segment, long end, int position, long newestMs, long newestOffset) {
+    /** How many bytes before the offset are validated at least. The index stands in for the earlier ones. */
+    private static final int VALIDATED_BYTES = 64 << 10;
+
     static Truncation at(LogSegment segment, long offset) {
         if (offset <= segment.baseOffset()) {
             return new Truncation(segment, offset, 0, LogSegment.NO_TIMESTAMP, -1);
         }
-        long newestMs = LogSegment.NO_TIMESTAMP;
-        long newestOffset = -1;
-        var cursor = new BatchCursor(segment.file(), 0, segment.sizeBytes());
-        long expected = segment.baseOffset();
+        OffsetIndex index = segment.index();
+        long relative = offset - segment.baseOffset();
+        int from = index.positionAtOrBelow(relative, index.positionAtOrBelow(relative) - VALIDATED_BYTES);
+        try {
+            return scan(segment, index, from, offset);
+        } catch (CorruptLogException e) { // the index may have been rebuilt from an earlier corrupt batch
+            return scan(segment, index, 0, offset);
+        }
+    }
+
+    private static Truncation scan(LogSegment segment, OffsetIndex index, int from, long offset) {
+        long newestMs = index.maxTimestampBefore(from);
+        long newestOffset = firstOffsetWith(segment, index, newestMs, from);
+        var cursor = new BatchCursor(segment.file(), from, segment.sizeBytes());
+        long expected = segment.baseOffset() + (from == 0 ? 0 : index.offsetAtOrBefore(from));
         long before = expected;
         while (cursor.advance()) {
             var batch = cursor.batch();
@@ -51,6 +66,17 @@ record Truncation(LogSegment segment, long end, int position, long newestMs, lon
             throw corrupt(segment, expected, cursor.nextPosition());
         }
         return new Truncation(segment, segment.nextOffset(), segment.sizeBytes(), newestMs, newestOffset);
+    }
+
+    /** The base offset of the first batch before the position that has the timestamp; -1 if there is none. */
+    private static long firstOffsetWith(LogSegment segment, OffsetIndex index, long timestampMs, int position) {
+        var cursor = new BatchCursor(segment.file(), index.positionBefore(timestampMs), position);
+        while (cursor.advance()) {
+            if (cursor.batch().maxTimestampMs() >= timestampMs) {
+                return cursor.batch().baseOffset();
+            }
+        }
+        return -1;
     }
 
     /** A bit flip could make a batch appear to span the offset, which would truncate valid data after it. */

@@ -4,14 +4,12 @@ import io.flotilla.broker.storage.producer.ProducerState;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogView;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of a truncation, which can cover a whole segment. The loop creates the plan, another thread runs
- * {@link #read}, and the loop passes it to {@link PartitionLog#truncate}. Needs no closing.
- *
- * <p>The loop still reads batch headers itself if that read failed, or if a follower that was restored from an older
- * copy refetches a transaction. After a truncation into a rolled segment, it may read the index and first header.
+ * The reads of a truncation, which cover a whole segment if producer state must be rebuilt. The loop creates the plan,
+ * another thread runs {@link #read}, and the loop passes it to {@link PartitionLog#truncationSteps}. Needs no closing.
  */
 public final class TruncationPlan {
     private final LogStorage storage;
@@ -73,6 +71,6 @@ public final class TruncationPlan {
         return view.isCurrent()
                 && view.logEnd() == logEnd
                 && segments.containing(offset) == segment
-                && (result != null || segments.all().containsAll(kept));
+                && (result != null || Set.copyOf(segments.all()).containsAll(kept));
     }
 }

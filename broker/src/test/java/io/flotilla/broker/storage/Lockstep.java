@@ -90,9 +90,20 @@ public final class Lockstep {
     /** A switch point. */
     public void mayYield() {
         int percent = Thread.currentThread() == other ? otherPercent : mainPercent;
-        if (running && locks.stream().noneMatch(Thread::holdsLock) && random.nextInt(100) < percent) {
+        if (running
+                && locks.stream().noneMatch(Thread::holdsLock)
+                && random.nextInt(100) < percent
+                && !createsSharedSegment()) {
             switchThreads();
         }
+    }
+
+    /** A segment that is in its log already creates its file under its own lock, which tests cannot register. */
+    private static boolean createsSharedSegment() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.limit(12)
+                        .map(StackWalker.StackFrame::getMethodName)
+                        .anyMatch(name -> name.equals("createDeferredFile") || name.equals("writable")));
     }
 
     private void switchThreads() {

@@ -21,7 +21,12 @@ class RetentionPolicyTest {
     }
 
     private static long start(long ms, long bytes, long highWatermark, long nowMs) {
-        return new RetentionPolicy(ms, bytes, 0).startOf(SEGMENTS, highWatermark, nowMs);
+        return startOf(new RetentionPolicy(ms, bytes, 0), SEGMENTS, highWatermark, nowMs);
+    }
+
+    private static long startOf(RetentionPolicy policy, List<SegmentExtent> segments, long highWatermark, long nowMs) {
+        return policy.startOf(
+                segments, segments.stream().mapToLong(SegmentExtent::sizeBytes).sum(), highWatermark, nowMs);
     }
 
     @Test
@@ -68,22 +73,23 @@ class RetentionPolicyTest {
     @Test
     void expiredSegmentIsKeptBehindAnUnexpiredOne() {
         var retention = new RetentionPolicy(500, NONE, 0);
-        assertThat(retention.startOf(segments(9_000, 1_000, 1_000), 30, 5_000)).isZero();
+        assertThat(startOf(retention, segments(9_000, 1_000, 1_000), 30, 5_000)).isZero();
     }
 
     @Test
     void segmentsWithFutureOrMissingTimestampsAreKept() {
         var retention = new RetentionPolicy(500, NONE, 0);
-        assertThat(retention.startOf(segments(Long.MAX_VALUE, 1, 1), 30, 5_000)).isZero();
-        assertThat(retention.startOf(segments(-1, 1, 1), 30, 5_000)).isZero();
-        assertThat(retention.startOf(segments(LogSegment.NO_TIMESTAMP, 1, 1), 30, Long.MAX_VALUE))
+        assertThat(startOf(retention, segments(Long.MAX_VALUE, 1, 1), 30, 5_000))
+                .isZero();
+        assertThat(startOf(retention, segments(-1, 1, 1), 30, 5_000)).isZero();
+        assertThat(startOf(retention, segments(LogSegment.NO_TIMESTAMP, 1, 1), 30, Long.MAX_VALUE))
                 .isZero();
     }
 
     @Test
     void anEmptyActiveSegmentIsKept() {
         var segments = List.of(new SegmentExtent(0, 10, 100, 1_000), new SegmentExtent(10, 10, 0, -1));
-        assertThat(new RetentionPolicy(500, 0, 0).startOf(segments, 10, 9_000)).isEqualTo(10);
+        assertThat(startOf(new RetentionPolicy(500, 0, 0), segments, 10, 9_000)).isEqualTo(10);
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.flotilla.broker.storage.disk.SyncWatch;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.broker.storage.segment.SegmentList;
 import io.flotilla.broker.storage.segment.TruncationTracker;
 import io.flotilla.kafka.record.SliceReader;
 import io.flotilla.kafka.record.SliceReader.Limit;
@@ -275,8 +276,7 @@ class FetchRecordsTest {
 
     private SliceReader open(boolean trusted) {
         long end = segment.nextOffset();
-        var view =
-                new LogView(new LogSegment[] {segment}, 0, end, segment.sizeBytes(), truncations.currentGeneration());
+        var view = new LogView(new SegmentList(segment), 0, end, segment.sizeBytes(), truncations.currentGeneration());
         if (trusted) {
             view.markAppended(segment.sizeBytes(), 0);
         }

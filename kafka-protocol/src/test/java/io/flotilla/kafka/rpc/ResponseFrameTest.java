@@ -11,6 +11,7 @@ import io.flotilla.broker.storage.disk.SyncWatch;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.broker.storage.segment.SegmentList;
 import io.flotilla.broker.storage.segment.TruncationTracker;
 import io.flotilla.kafka.record.SliceReader;
 import io.flotilla.kafka.record.StoredRecords;
@@ -236,8 +237,8 @@ class ResponseFrameTest {
             segment.append(entry.entry());
             segment.indexBatch(entry);
         }
-        var view = new LogView(
-                new LogSegment[] {segment}, 0, BATCHES, segment.sizeBytes(), truncations.currentGeneration());
+        var view =
+                new LogView(new SegmentList(segment), 0, BATCHES, segment.sizeBytes(), truncations.currentGeneration());
         view.markAppended(segment.sizeBytes(), 0);
         var records = new NettyRecords(channel, new ResponseBuffers(0), CallMemory.UNCOUNTED);
         try (LogSlice slice = view.read(0, Integer.MAX_VALUE, BATCHES)) {

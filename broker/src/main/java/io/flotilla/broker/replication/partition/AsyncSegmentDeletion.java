@@ -2,6 +2,7 @@ package io.flotilla.broker.replication.partition;
 
 import io.flotilla.broker.replication.partition.context.PartitionContext;
 import io.flotilla.broker.storage.PartitionLog;
+import java.util.List;
 
 /** Schedules the blocking rename that marks segments below the log start offset as deleted. Loop thread only. */
 final class AsyncSegmentDeletion {
@@ -32,15 +33,16 @@ final class AsyncSegmentDeletion {
         }
         busy = true;
         attemptedLogStart = start;
-        context.services().logFiles().execute(() -> {
-            try {
-                log.pendingDeletion().markDeleted(context.nowNanos());
-            } finally {
-                context.execute(() -> {
+        var deletion = log.pendingDeletion();
+        BlockingSteps.run(
+                context.services().logFiles(),
+                List.of(deletion::stage, () -> deletion.markDeleted(context.nowNanos())),
+                bug -> context.execute(() -> {
                     busy = false;
+                    if (bug != null) {
+                        throw bug;
+                    }
                     onDone.run();
-                });
-            }
-        });
+                }));
     }
 }

@@ -6,6 +6,7 @@ import io.flotilla.broker.replication.isr.CommittedPartition;
 import io.flotilla.broker.replication.isr.LeaderStart;
 import io.flotilla.broker.replication.isr.LeaderState;
 import io.flotilla.broker.replication.partition.context.CommittedLogPublisher;
+import io.flotilla.broker.replication.partition.context.LogWriter;
 import io.flotilla.broker.replication.partition.context.PartitionConfig;
 import io.flotilla.broker.replication.partition.context.PartitionContext;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
@@ -104,6 +105,9 @@ public final class Partition implements FollowerPartition {
     private @Nullable LogPause activePause;
     private long pausedAtNanos;
 
+    /** Another thread is changing the log; see {@link LogWriter}. */
+    private boolean writingOffLoop;
+
     public Partition(PartitionConfig config, PartitionTopicConfig bounds) {
         this.loop = config.loop();
         this.context = new PartitionContext(
@@ -112,7 +116,8 @@ public final class Partition implements FollowerPartition {
                 new LoopCallbacks(),
                 this::execute,
                 task -> execute(() -> guard(task)),
-                this::startCorruptionCheck);
+                this::startCorruptionCheck,
+                this::writeOffLoop);
         this.syncs = new FlushScheduler(context, this::onSynced);
         this.segmentDeletion = new AsyncSegmentDeletion(context, this::onSegmentsRenamed);
         this.corruptionChecker = new CorruptionChecker(context);
@@ -565,9 +570,9 @@ public final class Partition implements FollowerPartition {
     }
 
     private void publishCommittedLog() {
-        if (role instanceof LeaderReplica && activePause == null) {
+        if (role instanceof LeaderReplica && !isPaused()) {
             publisher().publish(log(), role.highWatermark(), role.leaderEpoch());
-        } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && activePause == null) {
+        } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && !isPaused()) {
             publisher().publishAsFollower(log(), role.highWatermark(), role.leaderEpoch());
         } else {
             publisher().withdraw();
@@ -667,8 +672,29 @@ public final class Partition implements FollowerPartition {
         } else if (end.lost() != null) {
             goOffline(end.lost());
         }
+        runDeferred();
+    }
+
+    private void writeOffLoop(List<Runnable> steps, Consumer<@Nullable RuntimeException> onDone) {
+        writingOffLoop = true;
+        publishCommittedLog();
+        BlockingSteps.run(
+                context.services().readers().truncations(log().view()),
+                steps,
+                failure -> loop.execute(() -> {
+                    writingOffLoop = false;
+                    guard(() -> onDone.accept(failure));
+                    runDeferred();
+                }));
+    }
+
+    private boolean isPaused() {
+        return activePause != null || writingOffLoop;
+    }
+
+    private void runDeferred() {
         context.markDirty();
-        while (activePause == null && !deferred.isEmpty()) { // a deferred task may pause again
+        while (!isPaused() && !deferred.isEmpty()) { // a deferred task may pause again
             deferred.remove().run();
         }
         deferredFull = deferred.size() >= DEFERRED_TASKS_MAX;
@@ -695,7 +721,7 @@ public final class Partition implements FollowerPartition {
     }
 
     private void runOrDefer(Runnable task) {
-        if (activePause == null) {
+        if (!isPaused()) {
             task.run();
         } else {
             deferred.add(task);
@@ -726,7 +752,7 @@ public final class Partition implements FollowerPartition {
     private final class LoopCallbacks implements LoopMember {
         @Override
         public void afterIteration(long nowNanos) {
-            if (activePause != null) { // resume() schedules another call
+            if (isPaused()) { // runDeferred() schedules another call
                 return;
             }
             guard(() -> {
@@ -746,7 +772,7 @@ public final class Partition implements FollowerPartition {
             if (activePause != null && nowNanos - pausedAtNanos >= LogPause.TIMEOUT_NANOS && activePause.expire()) {
                 resume(new LogPause.End(null, null));
             }
-            if (activePause != null) {
+            if (isPaused()) {
                 return true;
             }
             boolean[] again = {false};

@@ -8,8 +8,10 @@ import io.flotilla.broker.storage.directory.CheckpointContents.JournalState;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.PartitionId;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -18,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +38,11 @@ public final class OffsetCheckpoint {
 
     /** Guarded by this: the handles of open logs. Any other handle writes nothing. */
     private final TreeMap<PartitionId, LogCheckpoint> openCheckpoints = new TreeMap<>();
+
+    /** Guarded by this: announced changes, at most one of each kind per log. The next one to be written takes all. */
+    private final Map<LogCheckpoint, LogOffsets> stagedLimits = new LinkedHashMap<>();
+
+    private final Map<LogCheckpoint, Supplier<LogOffsets>> stagedOffsets = new LinkedHashMap<>();
 
     /** Guarded by this: the last checkpoint, with the recovery points journaled since. */
     private CheckpointContents contents;
@@ -183,27 +191,63 @@ public final class OffsetCheckpoint {
         }
 
         @Override
+        public void stageLower(LogOffsets limit) {
+            LogSegment dirty;
+            synchronized (OffsetCheckpoint.this) {
+                dirty = dirtySegment();
+                Invariant.check(dirty == null || dirty.retain(), "the journaled segment of %s is closed", partition);
+            }
+            if (dirty != null) {
+                try {
+                    dirty.sync(); // without the lock, which every commit needs
+                } finally {
+                    dirty.release();
+                }
+            }
+            synchronized (OffsetCheckpoint.this) {
+                stagedLimits.put(this, limit);
+            }
+        }
+
+        @Override
         public void lower(LogOffsets limit) {
             synchronized (OffsetCheckpoint.this) {
-                var checkpointed = of(partition);
-                long recoveryPoint = Math.min(checkpointed.recoveryPoint(), limit.recoveryPoint());
-                long highWatermark = Math.min(checkpointed.highWatermark(), limit.highWatermark());
-                var next = new LogOffsets(checkpointed.logStart(), recoveryPoint, highWatermark);
-                if (isCurrent() && (!next.equals(checkpointed) || dirtySegment() != null)) {
-                    syncJournaledSegment(List.of());
-                    write(with(Map.of(partition, next)), journalStateWithout(Set.of(partition)));
+                boolean synced = stagedLimits.remove(this) != null;
+                if (isCurrent() && (!lowered(of(partition), limit).equals(of(partition)) || dirtySegment() != null)) {
+                    if (!synced) {
+                        syncJournaledSegment(List.of());
+                    }
+                    stagedLimits.put(this, limit);
+                    writeStaged();
+                }
+            }
+        }
+
+        @Override
+        public void stageReplace(Supplier<LogOffsets> now) {
+            synchronized (OffsetCheckpoint.this) {
+                if (isCurrent() && now.get().logStart() != of(partition).logStart()) {
+                    stagedOffsets.put(this, now);
                 }
             }
         }
 
         @Override
         public void replace(Supplier<LogOffsets> now) {
+            replaceIf(now, next -> !next.equals(of(partition)));
+        }
+
+        @Override
+        public void replaceStart(Supplier<LogOffsets> now) {
+            replaceIf(now, next -> next.logStart() != of(partition).logStart());
+        }
+
+        private void replaceIf(Supplier<LogOffsets> now, Predicate<LogOffsets> needed) {
             synchronized (OffsetCheckpoint.this) {
-                if (isCurrent()) {
-                    var next = merged(partition, now.get());
-                    if (!next.equals(of(partition))) {
-                        write(with(Map.of(partition, next)), journalStateWithout(Set.of()));
-                    }
+                stagedOffsets.remove(this);
+                if (isCurrent() && needed.test(merged(partition, now.get()))) {
+                    stagedOffsets.put(this, now);
+                    writeStaged();
                 }
             }
         }
@@ -215,6 +259,33 @@ public final class OffsetCheckpoint {
         private boolean isCurrent() {
             return openCheckpoints.get(partition) == this;
         }
+    }
+
+    /** If the write fails, each log repeats its own change. */
+    private void writeStaged() {
+        var updates = new TreeMap<PartitionId, LogOffsets>();
+        var truncated = new TreeSet<PartitionId>();
+        stagedOffsets.forEach((log, now) -> {
+            if (log.isCurrent()) {
+                updates.put(log.partition, merged(log.partition, now.get()));
+            }
+        });
+        stagedLimits.forEach((log, limit) -> {
+            if (log.isCurrent()) {
+                updates.put(log.partition, lowered(updates.getOrDefault(log.partition, of(log.partition)), limit));
+                truncated.add(log.partition);
+            }
+        });
+        stagedOffsets.clear();
+        stagedLimits.clear();
+        write(with(updates), journalStateWithout(truncated));
+    }
+
+    private static LogOffsets lowered(LogOffsets offsets, LogOffsets limit) {
+        return new LogOffsets(
+                offsets.logStart(),
+                Math.min(offsets.recoveryPoint(), limit.recoveryPoint()),
+                Math.min(offsets.highWatermark(), limit.highWatermark()));
     }
 
     /** Writes the logs' current offsets if any changed. */

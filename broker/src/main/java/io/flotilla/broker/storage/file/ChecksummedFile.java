@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Small files prefixed with a CRC32C and replaced atomically: write a temporary file, fsync, rename. */
 public final class ChecksummedFile {
-    private static final int CRC_BYTES = Integer.BYTES;
+    public static final int CRC_BYTES = Integer.BYTES;
     private static final int SIZE_MAX = 1 << 30;
 
     private ChecksummedFile() {}

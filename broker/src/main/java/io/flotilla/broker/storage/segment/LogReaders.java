@@ -158,6 +158,11 @@ public final class LogReaders {
         return isCached(view, from) ? cached : queue(view, from, readClass);
     }
 
+    /** Where the logs of this view's directory are truncated. */
+    public Executor truncations(LogView view) {
+        return queue(view.segment(0).diskName(), ReadClass.TRUNCATION, true);
+    }
+
     /** Where to continue reading a consumer's slice. */
     public Executor executor(LogSlice slice) {
         return isCached(slice) ? cached : queue(slice);

@@ -1,6 +1,7 @@
 package io.flotilla.broker.storage.segment;
 
 import io.flotilla.broker.storage.file.ChecksummedFile;
+import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
@@ -82,6 +83,9 @@ public final class LogSegment {
     /** Guarded by this: the file is on the disk; false for the first segment of a log that nothing was appended to. */
     private boolean exists;
 
+    /** Guarded by this: {@link #createDeferredFile} has yet to try. */
+    private boolean deferred;
+
     /** Replaced by a cleaned segment, or the log moved to another directory. */
     private volatile boolean replaced;
 
@@ -111,6 +115,13 @@ public final class LogSegment {
         return new LogSegment(disk, folder, baseOffset, indexIntervalBytes, false);
     }
 
+    /** As {@link #planned}, but the file is needed even if nothing is appended. */
+    public static LogSegment deferred(Disk disk, String folder, long baseOffset, int indexIntervalBytes) {
+        var segment = planned(disk, folder, baseOffset, indexIntervalBytes);
+        segment.deferred = true;
+        return segment;
+    }
+
     /** An existing file, to be loaded with {@link #restore} or {@link #indexBatch}. */
     public static LogSegment existing(Disk disk, String folder, long baseOffset, int indexIntervalBytes) {
         return new LogSegment(disk, folder, baseOffset, indexIntervalBytes, true);
@@ -120,11 +131,24 @@ public final class LogSegment {
         return exists;
     }
 
-    /** Creates the file, deleting any stale index left by a power loss. */
+    /** Creates the file unless it exists, deleting any stale index left by a power loss. */
     public synchronized void createFile() {
-        deleteIndexFile();
-        file = disk.create(path());
-        exists = true;
+        if (!exists) {
+            deleteIndexFile();
+            file = disk.create(path());
+            exists = true;
+        }
+    }
+
+    /**
+     * Creates the file of a {@link #deferred} segment, off the loop. If the disk is full, that is left to the first
+     * append, whose flush also fsyncs the folder.
+     */
+    public synchronized void createDeferredFile() {
+        if (deferred && !releasedByLog) {
+            deferred = false;
+            DirectoryHealth.runIfSpace(this::createFile);
+        }
     }
 
     /** Fsyncs the file. Never retry after a failure. */
@@ -275,6 +299,17 @@ public final class LogSegment {
             onInvalidIndexFile("cannot be read (" + e.getMessage() + ")");
             return null;
         }
+    }
+
+    /** For the recovery of a rolled segment: as {@link #storedSummary}, but possibly without the index entries. */
+    public @Nullable SegmentSummary storedBounds(long followedAt) {
+        SegmentSummary bounds;
+        try (DiskFile index = disk.open(indexPath())) {
+            bounds = SegmentSummary.readBounds(index, file(), followedAt);
+        } catch (DiskException e) {
+            bounds = null; // the full read reports it
+        }
+        return bounds != null ? bounds : storedSummary();
     }
 
     private void onInvalidIndexFile(String defect) {
@@ -467,7 +502,7 @@ public final class LogSegment {
     }
 
     public synchronized void release() {
-        Invariant.check(refCount > 0, "%s is released more often than retained", path());
+        Invariant.check(refCount > 0, "%s is released more often than retained", this);
         refCount--;
         if (refCount == 0) {
             cachedIndex.chargeTo(null);
@@ -480,6 +515,9 @@ public final class LogSegment {
 
     /** Deletes the file and index and releases the log's reference. Other references stay readable. */
     public void delete() {
+        synchronized (this) {
+            deferred = false; // or a running flush could create the file afterwards
+        }
         if (exists()) {
             var unused = file(); // open it now for other references, such as a running flush
             disk.delete(path());

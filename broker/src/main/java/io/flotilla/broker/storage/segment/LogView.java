@@ -1,8 +1,9 @@
 package io.flotilla.broker.storage.segment;
 
 import io.flotilla.model.disk.DiskException;
-import java.util.ArrayList;
+import java.util.AbstractList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * truncation can change file content below {@link #logEnd}.
  */
 public final class LogView {
+    private final SegmentList list;
     private final LogSegment[] segments;
     private final long logStart;
     private final long logEnd;
@@ -22,12 +24,9 @@ public final class LogView {
     private final TruncationTracker.Generation current;
 
     public LogView(
-            LogSegment[] segments,
-            long logStart,
-            long logEnd,
-            int lastSegmentBytes,
-            TruncationTracker.Generation current) {
-        this.segments = segments;
+            SegmentList list, long logStart, long logEnd, int lastSegmentBytes, TruncationTracker.Generation current) {
+        this.list = list;
+        this.segments = list.segments;
         this.logStart = logStart;
         this.logEnd = logEnd;
         this.lastSegmentBytes = lastSegmentBytes;
@@ -49,14 +48,20 @@ public final class LogView {
         }
     }
 
-    /** One entry per segment, oldest first; never empty. */
+    /** One entry per segment, oldest first; never empty. Entries are computed on access. */
     public List<SegmentExtent> extents() {
-        var extents = new ArrayList<SegmentExtent>(segments.length);
-        for (int i = 0; i < segments.length; i++) {
-            long next = i + 1 < segments.length ? segments[i + 1].baseOffset() : logEnd;
-            extents.add(new SegmentExtent(segments[i].baseOffset(), next, bytesOf(i), segments[i].newestMs()));
-        }
-        return extents;
+        return new AbstractList<>() {
+            @Override
+            public SegmentExtent get(int i) {
+                long next = i + 1 < segments.length ? segments[i + 1].baseOffset() : logEnd;
+                return new SegmentExtent(segments[i].baseOffset(), next, bytesOf(i), segments[i].newestMs());
+            }
+
+            @Override
+            public int size() {
+                return segments.length;
+            }
+        };
     }
 
     /**
@@ -111,7 +116,7 @@ public final class LogView {
      */
     public AbortedTransactions abortedIn(long from, long to) {
         AbortedTransactions found = null;
-        for (int i = segmentAt(from); i < segments.length; i++) {
+        for (int i = segmentAt(from); i < segments.length; i = list.nextAborting(i, to)) {
             if (segments[i].firstAbortedOffset() < to) {
                 found = found == null ? new AbortedTransactions() : found;
                 collectAborted(segments[i], from, to, found);
@@ -146,7 +151,7 @@ public final class LogView {
         if (!segments[first].tail().contains(offset, cacheNanos, current)) {
             return false;
         }
-        for (int i = first; i < segments.length; i++) {
+        for (int i = first; i < segments.length; i = list.nextAborting(i, logEnd)) {
             if ((i == first || segments[i].firstAbortedOffset() < logEnd) && !segments[i].hasIndexInMemory()) {
                 return false;
             }
@@ -291,11 +296,7 @@ public final class LogView {
     }
 
     public long sizeBytes() {
-        long bytes = 0;
-        for (int i = 0; i < segments.length; i++) {
-            bytes += bytesOf(i);
-        }
-        return bytes;
+        return list.rolledBytes + lastSegmentBytes;
     }
 
     /** The first record with a timestamp at or after the given one, below {@code upperOffset}. */
@@ -311,6 +312,10 @@ public final class LogView {
     /** Reads a retained segment from a batch boundary. */
     SegmentReader reader(int i, int from) {
         return new SegmentReader(segments[i], from, bytesOf(i), logEnd, current);
+    }
+
+    public LogSegment activeSegment() {
+        return segments[segments.length - 1];
     }
 
     LogSegment segment(int i) {
@@ -354,7 +359,12 @@ public final class LogView {
             end = segment.baseOffset(); // hide the unreadable segment
             position = 0;
         }
-        return new LogView(Arrays.copyOf(segments, last + 1), Math.min(logStart, end), end, (int) position, current);
+        return new LogView(
+                new SegmentList(Arrays.copyOf(segments, last + 1)),
+                Math.min(logStart, end),
+                end,
+                (int) position,
+                current);
     }
 
     /** False for a deleted segment. Throws for a replaced one, whose data is in a newer view. */
@@ -370,11 +380,7 @@ public final class LogView {
 
     /** The inactive segments that end at or before the offset. */
     public List<LogSegment> segmentsBelow(long offset) {
-        var below = new ArrayList<LogSegment>();
-        for (int i = 0; i + 1 < segments.length && segments[i + 1].baseOffset() <= offset; i++) {
-            below.add(segments[i]);
-        }
-        return below;
+        return Collections.unmodifiableList(Arrays.asList(segments).subList(0, segmentAt(offset)));
     }
 
     private int bytesOf(int i) {

@@ -80,7 +80,7 @@ public final class OffsetIndex {
     }
 
     /** Position of the last entry at or below both the offset and the position; 0 if none. */
-    int positionAtOrBelow(long relativeOffset, int position) {
+    public int positionAtOrBelow(long relativeOffset, int position) {
         int byOffset = positionAtOrBelow(relativeOffset);
         if (byOffset <= position) {
             return byOffset;
@@ -97,7 +97,7 @@ public final class OffsetIndex {
     }
 
     /** Relative offset of the last entry at or before the position; 0 if none. */
-    int offsetAtOrBefore(long position) {
+    public int offsetAtOrBefore(long position) {
         int size = count;
         var current = entries;
         int last = lastAtOrBefore(current, size, (int) Math.min(position, Integer.MAX_VALUE));
@@ -105,7 +105,7 @@ public final class OffsetIndex {
     }
 
     /** The largest timestamp preceding the last entry at or before the position. */
-    long maxTimestampBefore(int position) {
+    public long maxTimestampBefore(int position) {
         int size = count;
         var current = entries;
         int last = lastAtOrBefore(current, size, position);
@@ -113,7 +113,7 @@ public final class OffsetIndex {
     }
 
     /** Where to start looking for the first batch with a timestamp at or after the given one. */
-    int positionBefore(long timestampMs) {
+    public int positionBefore(long timestampMs) {
         int size = count;
         var current = entries;
         int low = 0;

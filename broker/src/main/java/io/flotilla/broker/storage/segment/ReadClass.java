@@ -5,7 +5,7 @@ public enum ReadClass {
     /** Fetches and share groups, of every protocol. */
     CONSUMER,
     FOLLOWER,
-    /** A follower that prepares to truncate its own log. */
+    /** A follower that truncates its own log. */
     TRUNCATION,
     /** A coordinator that loads its state. */
     COORDINATOR,

@@ -1,5 +1,7 @@
 package io.flotilla.broker.storage.segment;
 
+import io.flotilla.broker.storage.file.ChecksummedFile;
+import io.flotilla.model.disk.DiskFile;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +20,9 @@ public record SegmentSummary(
     /** Set in the size field if a {@link MarkerIndex} precedes the entries; from feature level 10. */
     private static final int HAS_MARKERS = 1 << 31;
 
+    /** A smaller index file is read faster in one piece than by {@link #readBounds}. */
+    private static final int PARTIAL_READ_BYTES_MIN = 32 << 10;
+
     public List<MarkerIndex.Abort> aborts() {
         return index.markers().aborts();
     }
@@ -33,6 +38,43 @@ public record SegmentSummary(
                 .put(markers);
         index.writeTo(bytes);
         return bytes.flip();
+    }
+
+    /**
+     * Reads a rolled segment's summary without the index entries. The file's CRC covers all of those, so the fields are
+     * compared with the segment instead. Only {@code maxTimestampOffset} is not, which no lookup uses.
+     *
+     * @return null if the file is small, lists aborts, or differs from the segment; read all of it then
+     */
+    static @Nullable SegmentSummary readBounds(DiskFile index, DiskFile segment, long followedAt) {
+        long fileBytes = index.size();
+        if (fileBytes < PARTIAL_READ_BYTES_MIN) {
+            return null;
+        }
+        // Without aborts, only their count can lie between the fixed fields and the entries.
+        int countBytes = (int) ((fileBytes - ChecksummedFile.CRC_BYTES - FIXED_BYTES) % OffsetIndex.ENTRY_BYTES);
+        var ends = ByteBuffer.allocate(FIXED_BYTES + countBytes + 2 * OffsetIndex.ENTRY_BYTES);
+        index.read(ChecksummedFile.CRC_BYTES, ends.limit(ends.capacity() - OffsetIndex.ENTRY_BYTES));
+        index.read(fileBytes - OffsetIndex.ENTRY_BYTES, ends.limit(ends.capacity()));
+        var summary = decode(ends.flip(), 1);
+        boolean valid = summary != null
+                && summary.aborts().isEmpty()
+                && ends.getLong(FIXED_BYTES + countBytes + Long.BYTES)
+                        == LogSegment.NO_TIMESTAMP // an entry, not an abort
+                && summary.nextOffset == followedAt
+                && summary.matchesEndOf(segment);
+        return valid ? summary : null;
+    }
+
+    /** Whether the last index entry and the batches from there on give this summary. */
+    private boolean matchesEndOf(DiskFile segment) {
+        int position = index.positionAtOrBelow(Integer.MAX_VALUE);
+        long newestMs = index.maxTimestampBefore(position);
+        var cursor = new BatchCursor(segment, position, segment.size());
+        while (cursor.advance()) {
+            newestMs = Math.max(newestMs, cursor.batch().maxTimestampMs());
+        }
+        return cursor.nextPosition() == sizeBytes && cursor.nextOffset() == nextOffset && newestMs == maxTimestampMs;
     }
 
     /** Reads what {@link #encode} wrote; null if malformed. */

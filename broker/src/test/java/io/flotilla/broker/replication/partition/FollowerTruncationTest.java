@@ -37,9 +37,52 @@ class FollowerTruncationTest {
         follower.diskReads.remove().run();
         assertThat(follower.storage.takeSegmentReads()).isPositive();
 
-        assertThat(follower.settle().lastFetch().logEnd()).isEqualTo(2);
+        while (!follower.settle().diskReads.isEmpty()) {
+            follower.diskReads.remove().run();
+        }
+        assertThat(follower.lastFetch().logEnd()).isEqualTo(2);
         assertThat(follower.storage.takeSegmentReads()).isZero();
         assertThat(lastSequence()).isEqualTo(1);
+    }
+
+    @Test
+    void loopDoesNoFsync() {
+        assertThat(fsyncsOnTheLoop()).isZero();
+        assertThat(follower.lastFetch().logEnd()).isEqualTo(2);
+    }
+
+    @Test
+    void loopDoesNoFsyncWhenTheLogRestartsAtTheLeadersStart() {
+        long before = follower.storage.disk().syncCount();
+        follower.follows(2, EPOCH + 1).receivesWithLogStart(2, 50, 50);
+
+        assertThat(follower.storage.disk().syncCount()).isEqualTo(before);
+        assertThat(fsyncsOnTheLoop()).isZero();
+        assertThat(follower.lastFetch().logEnd()).isEqualTo(50);
+    }
+
+    private long fsyncsOnTheLoop() {
+        long fsyncs = 0;
+        while (!follower.diskReads.isEmpty()) {
+            follower.diskReads.remove().run();
+            long before = follower.storage.disk().syncCount();
+            follower.loop.runOne();
+            fsyncs += follower.storage.disk().syncCount() - before;
+        }
+        return fsyncs;
+    }
+
+    @Test
+    void electionAndAppendsWaitForATruncationThatHasBegunToWrite() {
+        follower.diskReads.remove().run();
+        var append = follower.leadsWith(EPOCH + 1, 0, 1, 1).produce(Acks.ALL, 1);
+        var neighbour = follower.neighbour().leadsWith(EPOCH, 0, 1, 1);
+        assertThat(neighbour.produce(Acks.ALL, 1).get().baseOffset()).isZero();
+        assertThat(follower.after(2_000).log().logEnd()).isEqualTo(4);
+
+        follower.holdingReads(false);
+
+        assertThat(append.get().baseOffset()).isEqualTo(2);
     }
 
     @Test

@@ -36,6 +36,7 @@ public final class PartitionContext {
     private final PartitionErrors errors;
     private final RejectedProducers rejectedProducers;
     private final LongConsumer corruptionCheck;
+    private final LogWriter writer;
     private final CommittedLogPublisher publisher = new CommittedLogPublisher();
     private PartitionTopicConfig topicConfig;
 
@@ -51,7 +52,8 @@ public final class PartitionContext {
             LoopMember member,
             Executor executor,
             Executor guarded,
-            LongConsumer corruptionCheck) {
+            LongConsumer corruptionCheck,
+            LogWriter writer) {
         this.id = config.id();
         this.log = config.log();
         this.flusher = config.flusher();
@@ -65,6 +67,7 @@ public final class PartitionContext {
         this.errors = new PartitionErrors(id, services.endpoints(), services.brokerId());
         this.rejectedProducers = new RejectedProducers(id, services.rejectedProducers());
         this.corruptionCheck = corruptionCheck;
+        this.writer = writer;
         this.topicConfig = topicConfig;
         log.configure(topicConfig.log());
     }
@@ -84,6 +87,10 @@ public final class PartitionContext {
         flusher = moved.flusher();
         space = moved.space();
         log.configure(topicConfig.log());
+    }
+
+    public LogWriter writer() {
+        return writer;
     }
 
     public Flusher flusher() {

@@ -136,9 +136,6 @@ public final class FollowerReplica implements ReplicaRole {
         try {
             ByteBuffer batches = response.batches();
             applyStep(header, batches, state.onResponse(summarize(header, batches), context.log()::endOffsetForEpoch));
-            if (truncationRead == null) {
-                diskFull = false;
-            }
         } catch (DiskException e) {
             waitForSpace(e);
         }
@@ -175,22 +172,25 @@ public final class FollowerReplica implements ReplicaRole {
             warn(restart.belowHighWatermark(), restart.offset());
             long start = context.log().logStart();
             long end = context.log().logEnd();
-            context.log().truncateFullyAndStartAt(restart.offset(), header.producerSnapshot());
-            context.logDeletion(start, end, "the log restarts at the leader's offset " + restart.offset());
-            truncated();
+            truncate(
+                    context.log().fullTruncationSteps(restart.offset(), header.producerSnapshot()),
+                    () -> context.logDeletion(
+                            start, end, "the log restarts at the leader's offset " + restart.offset()));
         } else if (step instanceof FollowerStep.Discard discarded) {
             discard(discarded.reason());
         } else if (mayMissMarker(header, batches)) {
             long end = context.log().logEnd();
             long firstOpen = firstOpenOffset();
-            context.log().truncateTransaction(firstOpen);
-            refetchedOffset = firstOpen; // only now: on a full disk the truncation throws, and is retried
-            context.logDeletion(context.log().logEnd(), end, "the leader may have removed their transaction's marker");
-            truncated();
+            truncate(context.log().transactionTruncationSteps(firstOpen), () -> {
+                refetchedOffset = firstOpen; // only now: on a full disk the truncation fails, and is retried
+                context.logDeletion(
+                        context.log().logEnd(), end, "the leader may have removed their transaction's marker");
+            });
         } else if (batches.hasRemaining() && !context.space().acceptsFollowerAppends() && !mayUseReserve(batches)) {
             adoptLeaderOffsets(header); // adopting the leader's log start offset may free space
             throw new DiskException(DiskException.Kind.FULL, context.space().lowSpaceMessage());
         } else if (!batches.hasRemaining() || append(batches)) {
+            diskFull = false;
             adoptLeaderOffsets(header);
             if (header.fetchContinues()) {
                 reportProgress();
@@ -230,15 +230,28 @@ public final class FollowerReplica implements ReplicaRole {
         }
         warn(step.belowHighWatermark(), step.offset());
         long end = log.logEnd();
-        try {
-            log.truncate(plan);
-        } catch (DiskException e) {
-            waitForSpace(e);
-            return;
-        }
-        diskFull = false;
-        context.logDeletion(log.logEnd(), end, "they diverge from the leader's log");
-        truncated();
+        truncate(
+                log.truncationSteps(plan),
+                () -> context.logDeletion(log.logEnd(), end, "they diverge from the leader's log"));
+    }
+
+    /** Writes off the loop. Unlike the reads, this cannot be cancelled: the partition's other events wait for it. */
+    private void truncate(List<Runnable> steps, Runnable onTruncated) {
+        matchesLeader = false;
+        failConsumerFetches();
+        context.writer().write(steps, failure -> {
+            if (failure instanceof DiskException cause) {
+                state.startSession(); // further responses to the last fetch would leave a gap
+                waitForSpace(cause);
+            } else if (failure != null) {
+                throw failure;
+            } else {
+                diskFull = false;
+                onTruncated.run();
+                state.onTruncated(context.followerLog());
+                sendFetch();
+            }
+        });
     }
 
     private void cancelTruncation() {
@@ -333,14 +346,6 @@ public final class FollowerReplica implements ReplicaRole {
     private void reportCorruption(ReplicaResponseHeader header) {
         lastReportedOffset = context.reportedOffset();
         send(new ReplicaRequestType.CorruptionReport(header.fetchOffset(), lastReportedOffset));
-    }
-
-    private void truncated() {
-        matchesLeader = false;
-        failConsumerFetches();
-        state.onTruncated(context.followerLog());
-        context.markDirty();
-        sendFetch();
     }
 
     private void warn(boolean belowHighWatermark, long offset) {
