@@ -26,7 +26,8 @@ class SilentNodeTest {
     private static final int SESSION_SECONDS = 60;
 
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodes(NODES, Map.of("broker.session.timeout.ms", SESSION_SECONDS + "000", "broker.probe.timeout.ms", "800"));
+    static final TestCluster CLUSTER = TestCluster.ofNodes(
+            NODES, Map.of("broker.session.timeout.ms", SESSION_SECONDS + "000", "broker.probe.timeout.ms", "800"));
 
     @ParameterizedTest(name = "the active controller: {0}")
     @ValueSource(booleans = {true, false})
@@ -36,22 +37,33 @@ class SilentNodeTest {
         CLUSTER.awaitFullIsr();
         try (AckedLoad load = AckedLoad.on(CLUSTER, topic).atMost(RECORDS)) {
             load.awaitMore(RECORDS);
-            Await.until("every voter has a short timeout", TIMEOUT, () -> IntStream.rangeClosed(1, NODES)
-                    .allMatch(node -> Scrape.of(CLUSTER.http(node)).value("flotilla_broker_probe_timeout_seconds") < 3));
+            Await.until(
+                    "every voter has a short timeout",
+                    TIMEOUT,
+                    () -> IntStream.rangeClosed(1, NODES)
+                            .allMatch(node ->
+                                    Scrape.of(CLUSTER.http(node)).value("flotilla_broker_probe_timeout_seconds") < 3));
             int controller = CLUSTER.admin().describeQuorum().leaderId();
             int victim = isController ? controller : controller % NODES + 1;
 
             CLUSTER.node(victim).freeze();
             try {
-                Await.until("the node is fenced", TIMEOUT, () -> CLUSTER.admin().describeCluster().brokers().stream().anyMatch(broker -> broker.id() == victim && broker.fenced()));
+                Await.until(
+                        "the node is fenced",
+                        TIMEOUT,
+                        () -> CLUSTER.admin().describeCluster().brokers().stream()
+                                .anyMatch(broker -> broker.id() == victim && broker.fenced()));
                 load.awaitMore(RECORDS);
             } finally {
                 CLUSTER.node(victim).thaw();
             }
 
             CLUSTER.awaitFullIsr();
-            assertThat(IntStream.range(0, NODES).mapToObj(number -> CLUSTER.admin().explainPartition(new TopicPartition(topic, number))).flatMap(explanation -> explanation.decisions().stream()))
-                    .anySatisfy(decision -> assertThat(decision.cause()).contains("broker " + victim, "broker.probe.timeout.ms"));
+            assertThat(IntStream.range(0, NODES)
+                            .mapToObj(number -> CLUSTER.admin().explainPartition(new TopicPartition(topic, number)))
+                            .flatMap(explanation -> explanation.decisions().stream()))
+                    .anySatisfy(decision ->
+                            assertThat(decision.cause()).contains("broker " + victim, "broker.probe.timeout.ms"));
             load.verify().assertNoFailures().assertIntact();
         }
     }
