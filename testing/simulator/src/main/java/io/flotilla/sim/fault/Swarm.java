@@ -73,7 +73,7 @@ public final class Swarm {
             new Independent(new WrongClock(), "wrong clocks", 4, 30_000),
             new Independent(new LateIsrChange(), "lagging isr changes", 8, 15_000),
             new Independent(new LateDivergingFetch(), "delayed diverging followers", 8, 12_000),
-            new Independent(new FalseSuspicion(), "false suspicions", 3, 20_000));
+            new Independent(new FalseSuspicion(), "false suspicions", 2, 20_000));
 
     /** Only in runs with transactions. */
     private static final List<Independent> TRANSACTIONAL = List.of(
