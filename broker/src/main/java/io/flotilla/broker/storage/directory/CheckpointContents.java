@@ -27,6 +27,7 @@ public record CheckpointContents(
     private static final long WITH_PREALLOCATED_JOURNAL = -3;
     private static final int ID_BYTES = 16;
     static final int PARTITION_BYTES = ID_BYTES + Integer.BYTES;
+    static final int ROW_BYTES = PARTITION_BYTES + 3 * Long.BYTES;
 
     /**
      * The journal files that must exist: {@code firstFile} to {@code lastFile}, inclusive.
@@ -60,7 +61,7 @@ public record CheckpointContents(
             long generation = journal == null ? first : bytes.getLong();
             var offsets = new TreeMap<PartitionId, LogOffsets>();
             while (bytes.hasRemaining()) {
-                offsets.put(readPartition(bytes), new LogOffsets(bytes.getLong(), bytes.getLong(), bytes.getLong()));
+                offsets.put(readPartition(bytes), readOffsets(bytes));
             }
             return new CheckpointContents(generation, offsets, journal);
         } catch (BufferUnderflowException e) {
@@ -85,6 +86,10 @@ public record CheckpointContents(
         return new PartitionId(TopicId.of(id), bytes.getInt());
     }
 
+    static LogOffsets readOffsets(ByteBuffer bytes) {
+        return new LogOffsets(bytes.getLong(), bytes.getLong(), bytes.getLong());
+    }
+
     LogOffsets of(PartitionId partition) {
         return offsets.getOrDefault(partition, LogOffsets.NONE);
     }
@@ -104,8 +109,7 @@ public record CheckpointContents(
                         + Byte.BYTES
                         + Integer.BYTES
                         + journal.replayFrom().size() * (PARTITION_BYTES + Long.BYTES);
-        var bytes =
-                ByteBuffer.allocate(journalBytes + Long.BYTES + offsets.size() * (PARTITION_BYTES + 3 * Long.BYTES));
+        var bytes = ByteBuffer.allocate(journalBytes + Long.BYTES + offsets.size() * ROW_BYTES);
         if (journal != null) {
             if (CommitJournal.isPreallocated(journal.firstFile())) {
                 bytes.putLong(WITH_PREALLOCATED_JOURNAL).put((byte) 0);
@@ -119,11 +123,15 @@ public record CheckpointContents(
                     .forEach((partition, from) -> putPartition(bytes, partition).putLong(from));
         }
         bytes.putLong(generation);
-        offsets.forEach((partition, log) -> putPartition(bytes, partition)
+        offsets.forEach((partition, log) -> putRow(bytes, partition, log));
+        return bytes.flip();
+    }
+
+    static void putRow(ByteBuffer bytes, PartitionId partition, LogOffsets log) {
+        putPartition(bytes, partition)
                 .putLong(log.logStart())
                 .putLong(log.recoveryPoint())
-                .putLong(log.highWatermark()));
-        return bytes.flip();
+                .putLong(log.highWatermark());
     }
 
     static ByteBuffer putPartition(ByteBuffer bytes, PartitionId partition) {

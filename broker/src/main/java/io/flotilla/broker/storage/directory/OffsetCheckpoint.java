@@ -1,5 +1,7 @@
 package io.flotilla.broker.storage.directory;
 
+import java.util.ArrayList;
+import java.util.HashMap;
 import io.flotilla.broker.storage.LogOffsets;
 import io.flotilla.broker.storage.LogStorage;
 import io.flotilla.broker.storage.PartitionLog;
@@ -37,7 +39,7 @@ public final class OffsetCheckpoint {
     private final @Nullable DiskException replayFailure;
 
     /** Guarded by this: the handles of open logs. Any other handle writes nothing. */
-    private final TreeMap<PartitionId, LogCheckpoint> openCheckpoints = new TreeMap<>();
+    private final Map<PartitionId, LogCheckpoint> openCheckpoints = new HashMap<>();
 
     /** Guarded by this: announced changes, at most one of each kind per log. The next one to be written takes all. */
     private final Map<LogCheckpoint, LogOffsets> stagedLimits = new LinkedHashMap<>();
@@ -45,7 +47,7 @@ public final class OffsetCheckpoint {
     private final Map<LogCheckpoint, Supplier<LogOffsets>> stagedOffsets = new LinkedHashMap<>();
 
     /** Guarded by this: the last checkpoint, with the recovery points journaled since. */
-    private CheckpointContents contents;
+    private final CheckpointTable contents;
 
     /** Written under this. */
     private volatile FlushJournal journal;
@@ -58,7 +60,7 @@ public final class OffsetCheckpoint {
 
     private OffsetCheckpoint(DirectoryFile file, DirectoryRepair.Result recovered, FlushJournal journal) {
         this.file = file;
-        this.contents = recovered.checkpoint();
+        this.contents = new CheckpointTable(recovered.checkpoint());
         this.replayFailure = recovered.replayFailure();
         this.journal = journal;
     }
@@ -153,7 +155,7 @@ public final class OffsetCheckpoint {
             var next = new LogOffsets(old.logStart(), Math.max(old.recoveryPoint(), end), old.highWatermark());
             return old.logStart() > old.recoveryPoint()
                     && DirectoryHealth.runIfSpace(
-                            () -> write(with(Map.of(partition, next)), journalStateWithout(Set.of(partition))));
+                            () -> write(Map.of(partition, next), journalStateWithout(Set.of(partition))));
         }
 
         @Override
@@ -278,7 +280,7 @@ public final class OffsetCheckpoint {
         });
         stagedOffsets.clear();
         stagedLimits.clear();
-        write(with(updates), journalStateWithout(truncated));
+        write(updates, journalStateWithout(truncated));
     }
 
     private static LogOffsets lowered(LogOffsets offsets, LogOffsets limit) {
@@ -289,10 +291,16 @@ public final class OffsetCheckpoint {
     }
 
     /** Writes the logs' current offsets if any changed. */
-    synchronized void update(Map<PartitionId, PartitionLog> logs) {
+    void update(Map<PartitionId, PartitionLog> logs) {
+var changed = new ArrayList<PartitionId>();
+logs.forEach((partition, log) -> { // without the lock, so that commits do not wait for the idle logs
+if (!log.offsets().equals(of(partition))) { changed.add(partition); } });
+updateChanged(changed, logs); }
+
+private synchronized void updateChanged(List<PartitionId> changed, Map<PartitionId, PartitionLog> logs) {
         var updates = new TreeMap<PartitionId, LogOffsets>();
-        logs.forEach((partition, log) -> {
-            if (openCheckpoints.containsKey(partition) && log.corruption() == null) { // skip removed and lost logs
+        changed.forEach(partition -> { var log = logs.get(partition); // it may have been removed or replaced since
+ if (log != null && openCheckpoints.containsKey(partition) && log.corruption() == null) {
                 var next = merged(partition, log.offsets());
                 if (!next.equals(of(partition))) {
                     updates.put(partition, next);
@@ -300,7 +308,7 @@ public final class OffsetCheckpoint {
             }
         });
         if (!updates.isEmpty() || journal.hasNewEntries()) {
-            write(with(updates), journalStateWithout(Set.of()));
+            write(updates, journalStateWithout(Set.of()));
         }
     }
 
@@ -324,11 +332,10 @@ public final class OffsetCheckpoint {
     }
 
     private synchronized void remove(Collection<PartitionId> partitions) {
-        openCheckpoints.keySet().removeAll(partitions);
-        if (partitions.stream().anyMatch(contents.offsets()::containsKey)) {
-            var next = with(Map.of());
-            next.keySet().removeAll(partitions);
-            write(next, journalStateWithout(new TreeSet<>(partitions)));
+        var removed = new TreeMap<PartitionId, LogOffsets>();
+for (var partition : partitions) { openCheckpoints.remove(partition);
+if (!of(partition).equals(LogOffsets.NONE)) { removed.put(partition, LogOffsets.NONE); } }
+if (!removed.isEmpty()) { write(removed, journalStateWithout(new TreeSet<>(partitions)));
         }
     }
 
@@ -369,7 +376,7 @@ public final class OffsetCheckpoint {
         var state = JournalState.empty(number);
         disk.deleteIfExists(CommitJournal.SPARE); // left over from a journal that DirectoryRepair renamed
         CommitJournal.createFile(disk, number);
-        writeFile(contents.offsets(), state);
+        writeFile(Map.of(), state);
         journal = new CommitJournal(disk, state);
         old.close();
         disk.deleteIfExists(RecoveryPointJournal.FILE);
@@ -400,7 +407,7 @@ public final class OffsetCheckpoint {
         JournalState rolled;
         synchronized (this) {
             rolled = commits.prepareRoll();
-            write(contents.offsets(), rolled);
+            write(Map.of(), rolled);
             segments = commits.retainDirtySegments();
         }
         try {
@@ -416,7 +423,7 @@ public final class OffsetCheckpoint {
         JournalState trimmed;
         synchronized (this) {
             trimmed = commits.trimmedState();
-            write(contents.offsets(), trimmed);
+            write(Map.of(), trimmed);
         }
         long retired = trimmed.firstFile() - 1;
         if (keepSpace && !empty && CommitJournal.isPreallocated(retired)) {
@@ -425,33 +432,27 @@ public final class OffsetCheckpoint {
         CommitJournal.deleteUnlistedFiles(file.disk(), trimmed);
     }
 
-    private NavigableMap<PartitionId, LogOffsets> with(Map<PartitionId, LogOffsets> updates) {
-        var next = new TreeMap<>(contents.offsets());
-        next.putAll(updates);
-        return next;
-    }
+    
 
     private @Nullable JournalState journalStateWithout(Set<PartitionId> logs) {
         return journal instanceof CommitJournal commits ? commits.stateWithout(logs) : null;
     }
 
     /** Replaces the file. If the disk is full, throws and leaves both the file and this object unchanged. */
-    private void write(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
-        writeFile(offsets, state);
+    private void write(Map<PartitionId, LogOffsets> updates, @Nullable JournalState state) {
+        writeFile(updates, state);
         if (state != null && journal instanceof CommitJournal commits) {
             commits.apply(state);
         }
         journal.onCheckpoint();
     }
 
-    private void writeFile(NavigableMap<PartitionId, LogOffsets> offsets, @Nullable JournalState state) {
+    private void writeFile(Map<PartitionId, LogOffsets> updates, @Nullable JournalState state) {
         checkReplayed();
         if (state != null) {
             syncJournalWithReserve(); // the recovery points cover journaled data
         }
-        var next = new CheckpointContents(contents.generation() + 1, offsets, state);
-        file.replace(next.encode());
-        contents = next;
+        contents.write(file, updates, state);
     }
 
     synchronized void close() {
