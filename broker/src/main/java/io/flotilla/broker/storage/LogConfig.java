@@ -87,7 +87,7 @@ public record LogConfig(
         var rules = compaction.with(topic.compaction());
         long spanMs = topic.segmentMs().orElse(segmentMs);
         long bytesMax = Math.max(LIMITED_SEGMENT_BYTES_MIN, topic.partitionBytesMax() / LIMITED_SEGMENTS);
-        return new LogConfig(
+        var merged = new LogConfig(
                 (int) Math.min(topic.segmentBytes().orElse(segmentBytes), bytesMax),
                 indexIntervalBytes,
                 producers,
@@ -96,6 +96,7 @@ public record LogConfig(
                 rules,
                 timestamps.with(topic),
                 indexes);
+        return merged.equals(this) ? this : merged; // most logs share one
     }
 
     /** Shutdown writes no index files if recovery would replay fewer bytes than this, which saves their fsyncs. */

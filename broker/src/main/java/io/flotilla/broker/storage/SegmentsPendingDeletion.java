@@ -25,7 +25,7 @@ public final class SegmentsPendingDeletion {
     private final ConcurrentLinkedQueue<LogSegment> toRename = new ConcurrentLinkedQueue<>();
 
     /** Guarded by this; oldest first. */
-    private final ArrayDeque<ScheduledDeletion> toDelete = new ArrayDeque<>();
+    private final ArrayDeque<ScheduledDeletion> toDelete = new ArrayDeque<>(0);
 
     /** Guarded by this. */
     private boolean closed;

@@ -48,8 +48,8 @@ final class ChannelFile implements DiskFile {
 
     private volatile boolean referenced;
 
-    /** An overwrite may have grown the file beyond the channel's position. */
-    private volatile boolean overwritten;
+    /** The channel may not be positioned at the end of the file, because it is new or after an overwrite. */
+    private volatile boolean mustSeek;
 
     /** Written under this: null while evicted and once closed. */
     private volatile @Nullable FileChannel cached;
@@ -84,7 +84,6 @@ final class ChannelFile implements DiskFile {
         this.disk = disk;
     }
 
-    /** Opens the file, positioned at its end. */
     static ChannelFile open(Path path, Set<? extends OpenOption> options, Context disk) {
         var file = new ChannelFile(path, disk);
         disk.handles().add(path, file);
@@ -159,9 +158,9 @@ final class ChannelFile implements DiskFile {
         var channel = acquire();
         try {
             checkNoEvictionFailed();
-            if (overwritten) {
+            if (mustSeek) {
                 channel.position(channel.size());
-                overwritten = false;
+                mustSeek = false;
             }
             int first = 0;
             while (first < buffers.length) {
@@ -184,7 +183,7 @@ final class ChannelFile implements DiskFile {
         var channel = acquire();
         try {
             checkNoEvictionFailed();
-            overwritten = true;
+            mustSeek = true;
             long at = position;
             while (bytes.hasRemaining()) {
                 at += channel.write(bytes, at);
@@ -302,12 +301,7 @@ final class ChannelFile implements DiskFile {
         var channel = acquireIfOpen();
         if (channel == null) {
             channel = FileChannel.open(link == null ? path : link, options);
-            try {
-                channel.position(channel.size());
-            } catch (IOException e) {
-                channel.close();
-                throw e;
-            }
+            mustSeek = true;
             cached = channel;
             users.incrementAndGet();
             disk.cache().add(this);

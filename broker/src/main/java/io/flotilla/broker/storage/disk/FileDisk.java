@@ -110,11 +110,11 @@ public final class FileDisk implements Disk {
     @Override
     public void createDirectory(String path) {
         try {
-            if (!isDirectory(path)) {
-                Files.createDirectory(resolve(path));
-            }
+            Files.createDirectory(resolve(path));
         } catch (IOException e) {
-            throw Failures.of("cannot create the directory " + resolve(path), e);
+            if (!isDirectory(path)) {
+                throw Failures.of("cannot create the directory " + resolve(path), e);
+            }
         }
     }
 
@@ -181,6 +181,19 @@ public final class FileDisk implements Disk {
         } catch (IOException e) {
             throw Failures.of("cannot delete " + resolve(path), e);
         }
+    }
+
+    /** Each new segment calls this for a file that rarely exists, so it avoids the cost of an exception. */
+    @Override
+    public boolean deleteIfExists(String path) {
+        var file = resolve(path);
+        var deleted = new boolean[1];
+        try {
+            context.handles().change(List.of(file), () -> deleted[0] = Files.deleteIfExists(file));
+        } catch (IOException e) {
+            throw Failures.of("cannot delete " + file, e);
+        }
+        return deleted[0];
     }
 
     @Override

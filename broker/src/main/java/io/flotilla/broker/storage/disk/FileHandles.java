@@ -19,13 +19,16 @@ final class FileHandles {
     /** Prefix of the links, in the disk's root. Each is deleted with its handle, or at the next start after a crash. */
     static final String LINK_PREFIX = ".in-use-";
 
+    /** Sorts before the name of any file of a log. */
+    private static final String FIRST_NAME = "!";
+
     private final Path root;
     private final AtomicLong links = new AtomicLong();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changeEnded = lock.newCondition();
 
-    /** Guarded by lock. Keys end with a separator, so that a file or a directory's content is one key range. */
-    private final TreeMap<String, List<ChannelFile>> byPath = new TreeMap<>();
+    /** Guarded by lock. Sorted by name, so that a directory's content is one key range. */
+    private final TreeMap<Path, List<ChannelFile>> byPath = new TreeMap<>();
 
     /** Guarded by lock: paths being renamed or deleted. Only opens of these wait; deleting a segment can be slow. */
     private final List<Path> changing = new ArrayList<>();
@@ -43,10 +46,10 @@ final class FileHandles {
     void add(Path path, ChannelFile file) {
         lock.lock();
         try {
-            while (changing.stream().anyMatch(path::startsWith)) {
+            while (!changing.isEmpty() && changing.stream().anyMatch(path::startsWith)) {
                 changeEnded.awaitUninterruptibly();
             }
-            byPath.computeIfAbsent(key(path), absent -> new ArrayList<>(1)).add(file);
+            byPath.computeIfAbsent(path, absent -> new ArrayList<>(1)).add(file);
         } finally {
             lock.unlock();
         }
@@ -55,9 +58,9 @@ final class FileHandles {
     void remove(Path path, ChannelFile file) {
         lock.lock();
         try {
-            var files = byPath.get(key(path));
+            var files = byPath.get(path);
             if (files != null && files.remove(file) && files.isEmpty()) {
-                byPath.remove(key(path));
+                byPath.remove(path);
             }
         } finally {
             lock.unlock();
@@ -83,7 +86,8 @@ final class FileHandles {
             changing.addAll(paths);
             var affected = new ArrayList<ChannelFile>();
             for (Path path : paths) {
-                byPath.subMap(key(path), key(path) + Character.MAX_VALUE)
+                affected.addAll(byPath.getOrDefault(path, List.of()));
+                byPath.subMap(path.resolve(FIRST_NAME), Path.of(path.toString() + (char) (File.separatorChar + 1)))
                         .values()
                         .forEach(affected::addAll);
             }
@@ -101,9 +105,5 @@ final class FileHandles {
         } finally {
             lock.unlock();
         }
-    }
-
-    private static String key(Path path) {
-        return path + File.separator;
     }
 }

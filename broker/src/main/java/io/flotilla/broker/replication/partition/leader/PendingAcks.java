@@ -19,9 +19,9 @@ final class PendingAcks {
 
     private final int sizeMax;
     /** Appends with acks=1, by end offset. They wait until the leader stores them at the topic's durability. */
-    private final ArrayDeque<Pending> forLeader = new ArrayDeque<>();
+    private final ArrayDeque<Pending> forLeader = new ArrayDeque<>(0);
     /** Appends with acks=all, by end offset. They wait for the high watermark. */
-    private final ArrayDeque<Pending> forAll = new ArrayDeque<>();
+    private final ArrayDeque<Pending> forAll = new ArrayDeque<>(0);
     /** A lower bound of all pending deadlines. */
     private long firstDeadlineNanos = Long.MAX_VALUE;
 

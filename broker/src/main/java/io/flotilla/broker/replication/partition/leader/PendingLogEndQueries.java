@@ -16,7 +16,7 @@ final class PendingLogEndQueries {
 
     private final int sizeMax;
     /** By round, ascending. */
-    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+    private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(0);
 
     PendingLogEndQueries(int sizeMax) {
         this.sizeMax = sizeMax;
