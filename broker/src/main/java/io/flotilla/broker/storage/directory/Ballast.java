@@ -13,14 +13,17 @@ import java.util.Random;
 final class Ballast {
     static final String FILE = "ballast";
 
-    /** Enough for the catalogue and the offsets of some 50,000 logs. */
-    private static final int BYTES_MAX = 4 << 20;
+    /** The ballast grows by this much. One step is enough for the catalogue or the offsets of some 50,000 logs. */
+    private static final int STEP_BYTES = 4 << 20;
 
     /** One byte more than the LZ4 window, so a file system cannot compress the repeated block. */
     private static final int BLOCK_BYTES = 1 << 16;
 
     private final Disk disk;
-    private final long bytes;
+    private final long freeBytesMin;
+
+    /** Written under this. */
+    private volatile long bytes;
 
     /** Whether the file has its full size. This and the file are guarded by this. */
     private boolean isAllocated;
@@ -28,7 +31,17 @@ final class Ballast {
     /** @param freeBytesMin {@code log.free.bytes.min}; 0 disables the ballast */
     Ballast(Disk disk, long freeBytesMin) {
         this.disk = disk;
-        this.bytes = Math.min(freeBytesMin, BYTES_MAX);
+        this.freeBytesMin = freeBytesMin;
+        this.bytes = Math.min(freeBytesMin, STEP_BYTES);
+    }
+
+    /** Makes the next refill large enough to replace a file of this size, even once it has grown by a quarter. */
+    synchronized void cover(long fileBytes) {
+        long wanted = Math.min(freeBytesMin, ((fileBytes + fileBytes / 4) / STEP_BYTES + 1) * STEP_BYTES);
+        if (wanted > bytes) {
+            bytes = wanted;
+            isAllocated = false;
+        }
     }
 
     /** Runs a step that changes nothing if it throws FULL; in that case, deletes the ballast and retries it. */

@@ -14,6 +14,7 @@ public record DirectoryFile(Disk disk, String name, Ballast ballast) {
     }
 
     void replace(ByteBuffer content) {
+        ballast.cover(content.remaining());
         ballast.runWithReserve(() -> ChecksummedFile.replace(disk, name, content));
         try {
             disk.syncDirectory("");
