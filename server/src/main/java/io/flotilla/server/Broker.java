@@ -66,6 +66,7 @@ public final class Broker {
     final MetadataFollower follower;
     final BrokerServices services;
     private final BrokerContext base;
+    private final LogManager logs;
     private final BrokerLifecycle lifecycle;
     private final PeerClockPoller peerClocks;
 
@@ -84,6 +85,7 @@ public final class Broker {
             Consumer<String> onFatal,
             Consumer<String> onUnregistered) {
         this.base = base;
+        this.logs = logs;
         NodeConfig config = base.config;
         StreamLimits rpc = StreamLimits.defaults();
         this.transactions = new TransactionEngine(base);
@@ -183,7 +185,9 @@ public final class Broker {
 
     /** Enforces the retention of topics that wait for share groups. Call periodically; may read the disk. */
     public void pollShareRetention() {
-        services.shares.retention.poll(registry().all());
+        services.shares.retention.poll(logs.logsRetainedByShareGroups()
+                .flatMap(id -> registry().find(id).stream())
+                .toList());
     }
 
     public SharePartitionManager sharePartitions() {

@@ -21,6 +21,7 @@ public final class ShareRetention {
 
     private volatile List<String> groups = List.of();
     private volatile long bytesMax = Long.MAX_VALUE;
+    private volatile Runnable onRetained = () -> {};
 
     /** All offsets if there are no groups. Otherwise only committed ones. */
     private volatile FinishedOffsets finished = FinishedOffsets.ALL;
@@ -47,6 +48,14 @@ public final class ShareRetention {
             groups = topic.retainingGroups();
             forget();
         }
+        if (!groups.isEmpty()) {
+            onRetained.run();
+        }
+    }
+
+    /** @param listener called whenever the log is configured with groups */
+    public void onRetained(Runnable listener) {
+        onRetained = listener;
     }
 
     public List<String> groups() {

@@ -67,7 +67,7 @@ public final class RetentionPoller {
         this.pagesTotal = heapBytes / PAGE_HEAP_BYTES;
     }
 
-    /** Call every {@link #INTERVAL_MS} with all local replicas. May read the disk. */
+    /** Call every {@link #INTERVAL_MS} with the local replicas that may have groups. May read the disk. */
     public void poll(Collection<Partition> replicas) {
         List<Partition> due = new ArrayList<>();
         for (Partition replica : replicas) {

@@ -90,6 +90,7 @@ public final class Partition implements FollowerPartition {
     private final List<Runnable> stopCallbacks = new ArrayList<>();
     private ReplicaRole role;
     private volatile PartitionStatus status;
+    private volatile Consumer<Partition> onOffline = partition -> {};
 
     /** The leader's metadata as of {@link #status}; null in other roles. */
     private volatile @Nullable CommittedPartition committedAsLeader;
@@ -98,7 +99,7 @@ public final class Partition implements FollowerPartition {
     private boolean corruptSinceRecovery;
 
     /** Tasks that reached the loop during a pause, in arrival order. The loop keeps serving other partitions. */
-    private final ArrayDeque<Runnable> deferred = new ArrayDeque<>();
+    private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
 
     private volatile boolean deferredFull;
     private @Nullable Consumer<LogPause> pauseRequest;
@@ -146,6 +147,11 @@ public final class Partition implements FollowerPartition {
     /** A snapshot taken at the end of a recent loop iteration. */
     public PartitionStatus status() {
         return status;
+    }
+
+    /** @param listener called on the loop if the log fails from now on */
+    public void onOffline(Consumer<Partition> listener) {
+        onOffline = listener;
     }
 
     /** For fetches that bypass the loop. */
@@ -607,6 +613,7 @@ public final class Partition implements FollowerPartition {
         if (!isTerminated()) {
             role.onLogFailed(cause);
             deactivate(Role.OFFLINE, context.errors().storage(Outcome.NOT_APPLIED, cause));
+            onOffline.accept(this);
             context.services().listener().onOffline(id(), cause);
         }
     }

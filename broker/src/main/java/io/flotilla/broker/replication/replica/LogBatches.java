@@ -33,7 +33,7 @@ final class LogBatches<L> {
      * The operation applied to each batch.
      *
      * @param name its past participle, for log messages
-     * @param batchMax the most logs in one batch, which blocks other changes to their directory
+     * @param batchMax the most logs in one batch
      * @param step performs the blocking operation and handles disk failures itself
      */
     record Operation<L>(String name, int batchMax, Consumer<List<L>> step) {}

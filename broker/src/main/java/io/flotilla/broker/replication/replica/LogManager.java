@@ -70,7 +70,9 @@ public final class LogManager {
      */
     public CompletionStage<Void> recover(Function<LogDirectory, Executor> threads) {
         unfinishedMoves = LogMoveRecovery.recover(directories);
-        StartupRecovery.quarantineDuplicates(directories);
+        if (directories.size() > 1) {
+            StartupRecovery.quarantineDuplicates(directories);
+        }
         return CompletableFuture.allOf(directories.stream()
                 .map(directory -> recovery.recover(directory, threads.apply(directory)))
                 .toArray(CompletableFuture[]::new));
@@ -89,7 +91,7 @@ public final class LogManager {
     /** The oldest broker epoch stored in a non-empty directory, or -1. */
     long oldestBrokerEpoch() {
         return directories.stream()
-                .filter(directory -> !directory.logs().isEmpty())
+                .filter(directory -> directory.logCount() > 0)
                 .mapToLong(LogDirectory::brokerEpoch)
                 .min()
                 .orElse(-1);
@@ -224,6 +226,11 @@ public final class LogManager {
                         !directory.health().isOffline() && !directory.space().acceptsLeaderAppends());
     }
 
+    /** The logs that have, or once had, {@code retention.share.groups}. Never blocks. */
+    public Stream<PartitionId> logsRetainedByShareGroups() {
+        return directories.stream().flatMap(directory -> directory.logsRetainedByShareGroups().keySet().stream());
+    }
+
     public int openLogCount() {
         return openLogs.size();
     }
@@ -340,7 +347,7 @@ public final class LogManager {
         try {
             directory.create(batch);
             batch.keySet().forEach(preferredDirectories::remove);
-            batch.keySet().forEach(partition -> openIn(directory, partition));
+            openIn(directory, batch.keySet());
         } catch (DiskException e) {
             LOG.error("log directory {} went offline", directory.name(), e);
         }
@@ -359,7 +366,7 @@ public final class LogManager {
                                 partition,
                                 directory.name(),
                                 kept));
-                openIn(directory, partition);
+                openIn(directory, List.of(partition));
             } catch (DiskException e) {
                 LOG.error(
                         "Failed to replace the lost log of partition {} in {}, and the directory is"
@@ -479,8 +486,10 @@ public final class LogManager {
         return Optional.empty();
     }
 
-    private void openIn(LogDirectory directory, PartitionId partition) {
-        PartitionLog log = directory.openLog(partition);
-        openLogs.put(partition, OpenLog.of(log, directory));
+    private void openIn(LogDirectory directory, Collection<PartitionId> partitions) {
+        Map<PartitionId, OpenLog> opened = new LinkedHashMap<>();
+        partitions.forEach(partition -> opened.put(partition, OpenLog.of(directory.recoverLog(partition), directory)));
+        directory.completeRecovery(); // once, since it waits for the commits of other logs
+        openLogs.putAll(opened);
     }
 }

@@ -52,8 +52,8 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaManager.class);
     /** How long after startup the logs of topics deleted while the broker was down are retained. */
     private static final Duration DELETED_TOPIC_RETENTION = Duration.ofDays(1);
-    /** Bounded because log creation waits behind a deletion batch. */
-    private static final int DELETION_BATCH_MAX = 250;
+    /** Each batch rewrites the catalogue and the checkpoint. After a crash, startup waits for the rest of one. */
+    private static final int DELETION_BATCH_MAX = 2_500;
 
     private final Context context;
     private final ReplicaChanges changes;

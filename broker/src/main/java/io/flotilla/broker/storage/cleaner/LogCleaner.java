@@ -7,6 +7,7 @@ import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.time.Clock;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -34,6 +35,9 @@ public final class LogCleaner {
 
     private static final long REMOVAL_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    /** A ranking visits every log, so it serves all the cleanings that start within this time. */
+    private static final long RANKING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private final List<LogDirectory> directories;
     private final CleanerTask.Limits limits;
     private final CleanerThrottler throttler;
@@ -57,7 +61,7 @@ public final class LogCleaner {
         this.clock = clock;
     }
 
-    /** A log that this thread has claimed. */
+    /** A log as it was when this thread claimed it. */
     private record LogToClean(
             LogDirectory directory,
             PartitionId id,
@@ -69,18 +73,32 @@ public final class LogCleaner {
     public int cleanDirtyLogs() {
         var tried = new HashSet<PartitionId>();
         int done = 0;
-        for (var next = claimDirtiest(tried); next != null; next = claimDirtiest(tried)) {
-            try {
-                boolean progress = clean(next);
-                done += progress ? 1 : 0;
-                if (!progress) {
-                    tried.add(next.id());
+        for (var due = rank(tried); !due.isEmpty(); due = rank(tried)) {
+            long rankedNanos = clock.nanos();
+            for (var each : due) {
+                done += cleanIfDue(each, tried) ? 1 : 0;
+                if (clock.nanos() - rankedNanos >= RANKING_NANOS || !throttler.acquire(0)) {
+                    break;
                 }
-            } finally {
-                next.log().compaction().unclaim();
             }
         }
         return done;
+    }
+
+    private boolean cleanIfDue(LogToClean ranked, Set<PartitionId> tried) {
+        if (!claim(ranked.directory(), ranked.log())) {
+            return false;
+        }
+        try {
+            var current = due(ranked.directory(), ranked.id(), ranked.log(), tried);
+            boolean progress = current != null && clean(current);
+            if (!progress && current != null) {
+                tried.add(ranked.id());
+            }
+            return progress;
+        } finally {
+            ranked.log().compaction().unclaim();
+        }
     }
 
     /**
@@ -91,7 +109,7 @@ public final class LogCleaner {
         removalFailedNanos.values().removeIf(failedNanos -> clock.nanos() - failedNanos >= REMOVAL_BACKOFF_NANOS);
         int done = 0;
         for (var directory : directories) {
-            for (var each : directory.openLogs().entrySet()) {
+            for (var each : directory.logsRetainedByShareGroups().entrySet()) {
                 var log = each.getValue();
                 boolean may = log.shareRetention().excessBytes() > 0
                         && !removalFailedNanos.containsKey(each.getKey())
@@ -139,36 +157,33 @@ public final class LogCleaner {
         return report.isProgress();
     }
 
-    private @Nullable LogToClean claimDirtiest(Set<PartitionId> tried) {
+    /** The logs that are due, most urgent first. None stays claimed, so that other threads can take them. */
+    private List<LogToClean> rank(Set<PartitionId> tried) {
+        var ranked = new ArrayList<LogToClean>();
         if (!throttler.acquire(0)) {
-            return null;
+            return ranked;
         }
-        LogToClean worst = null;
         for (var directory : directories) {
-            for (var each : directory.openLogs().entrySet()) {
-                var log = each.getValue();
-                boolean may = log.compaction().isEnabled()
-                        && log.corruption() == null
-                        && !directory.health().isOffline()
-                        && !tried.contains(each.getKey());
-                if (may && log.compaction().claim()) {
-                    var found = due(directory, each.getKey(), log, tried);
-                    if (found != null && (worst == null || found.part().isMoreUrgentThan(worst.part()))) {
-                        unclaim(worst);
-                        worst = found;
-                    } else {
-                        log.compaction().unclaim();
+            directory.openLogs().forEach((id, log) -> {
+                if (!tried.contains(id) && claim(directory, log)) {
+                    var found = due(directory, id, log, tried);
+                    log.compaction().unclaim();
+                    if (found != null) {
+                        ranked.add(found);
                     }
                 }
-            }
+            });
         }
-        return worst;
+        ranked.sort((a, b) ->
+                Boolean.compare(b.part().isMoreUrgentThan(a.part()), a.part().isMoreUrgentThan(b.part())));
+        return ranked;
     }
 
-    private static void unclaim(@Nullable LogToClean chosen) {
-        if (chosen != null) {
-            chosen.log().compaction().unclaim();
-        }
+    private static boolean claim(LogDirectory directory, PartitionLog log) {
+        return log.compaction().isEnabled()
+                && log.corruption() == null
+                && !directory.health().isOffline()
+                && log.compaction().claim();
     }
 
     /** Null if the log is not due or cannot be read. */

@@ -22,11 +22,11 @@ import java.util.function.BooleanSupplier;
 final class FutureLogs {
     private final LogDirectory directory;
     private final DirectoryMetadata content;
-    private final Map<PartitionId, PartitionLog> openLogs;
+    private final OpenLogs openLogs;
     private final ConcurrentSkipListMap<PartitionId, PartitionLog> openCopies = new ConcurrentSkipListMap<>();
 
     /** @param openLogs the directory's current logs, which a future log joins on promotion */
-    FutureLogs(LogDirectory directory, DirectoryMetadata content, Map<PartitionId, PartitionLog> openLogs) {
+    FutureLogs(LogDirectory directory, DirectoryMetadata content, OpenLogs openLogs) {
         this.directory = directory;
         this.content = content;
         this.openLogs = openLogs;
@@ -164,7 +164,7 @@ final class FutureLogs {
             directory.health().runOrFailUnlessFull(() -> content.promoteFutureLog(partition));
             var copy = openCopies.remove(partition);
             if (copy != null) {
-                openLogs.put(partition, copy);
+                openLogs.add(partition, copy);
             }
         }
     }

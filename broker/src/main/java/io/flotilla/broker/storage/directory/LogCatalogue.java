@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,11 @@ public final class LogCatalogue {
 
     private final DirectoryFile file;
     private final ConcurrentSkipListMap<PartitionId, Entry> logs;
+
+    /** The number of entries by the ordinal of their status. */
+    private final AtomicIntegerArray counts = new AtomicIntegerArray(Status.values().length);
+
+    private final AtomicInteger heldCount = new AtomicInteger();
 
     /** The file's content; null after an unwritten change. */
     private byte @Nullable [] onDisk;
@@ -81,6 +88,7 @@ public final class LogCatalogue {
     private LogCatalogue(DirectoryFile file, ConcurrentSkipListMap<PartitionId, Entry> logs) {
         this.file = file;
         this.logs = logs;
+        logs.values().forEach(entry -> adjustCounts(entry, 1));
     }
 
     /** Writes a catalogue of logs that have folders; durable on return. */
@@ -114,7 +122,7 @@ public final class LogCatalogue {
         if (status == Status.LEFT && note.length != ID_BYTES) {
             throw file.unreadable();
         }
-        return new Entry(status, note);
+        return status == Status.PRESENT ? Entry.PRESENT : new Entry(status, note);
     }
 
     /** Makes the loaded file durable; after a process crash it may be only in the page cache. */
@@ -144,14 +152,13 @@ public final class LogCatalogue {
     }
 
     int count() {
-        int held = 0;
-        for (var entry : logs.values()) {
-            held += entry.isHeld() ? 1 : 0;
-        }
-        return held;
+        return heldCount.get();
     }
 
     List<PartitionId> with(Status status) {
+        if (counts.get(status.ordinal()) == 0) {
+            return List.of();
+        }
         return logs.entrySet().stream()
                 .filter(log -> log.getValue().status() == status)
                 .map(Map.Entry::getKey)
@@ -300,11 +307,21 @@ public final class LogCatalogue {
 
     private @Nullable Entry put(PartitionId partition, Entry entry) {
         onDisk = null;
-        return logs.put(partition, entry);
+        adjustCounts(entry, 1);
+        var before = logs.put(partition, entry);
+        adjustCounts(before, -1);
+        return before;
     }
 
     private void remove(PartitionId partition) {
         onDisk = null;
-        logs.remove(partition);
+        adjustCounts(logs.remove(partition), -1);
+    }
+
+    private void adjustCounts(@Nullable Entry entry, int change) {
+        if (entry != null) {
+            counts.addAndGet(entry.status().ordinal(), change);
+            heldCount.addAndGet(entry.isHeld() ? change : 0);
+        }
     }
 }

@@ -17,7 +17,6 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +25,6 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -45,6 +43,9 @@ public final class LogDirectory {
     /** A smaller journal is trimmed after this many checkpoints, so that it does not keep deleted segments open. */
     private static final int TRIM_CHECKPOINTS = 12;
 
+    /** The logs that one call of {@link #releaseUnusedResources} visits, unless space is low. */
+    private static final int SWEEP_LOGS_MAX = 10_000;
+
     private final Disk disk;
     private final LogConfig config;
     private final long journalSeed;
@@ -54,7 +55,7 @@ public final class LogDirectory {
     private final Flusher flusher;
     private final DirectorySpace space;
 
-    private final ConcurrentSkipListMap<PartitionId, PartitionLog> open = new ConcurrentSkipListMap<>();
+    private final OpenLogs open;
     final FutureLogs futureLogs;
     private int checkpointsSinceTrim;
     private volatile boolean shuttingDown;
@@ -71,6 +72,7 @@ public final class LogDirectory {
         this.content = content;
         this.health = flusher.health();
         this.flusher = flusher;
+        this.open = new OpenLogs(health);
         this.futureLogs = new FutureLogs(this, content, open);
     }
 
@@ -208,17 +210,13 @@ public final class LogDirectory {
     /** Missing logs and corrupt open logs. They stay lost, across restarts, until {@link #replaceLost}. */
     public List<PartitionId> lost() {
         var lost = new TreeSet<>(content.missingLogs());
-        open.forEach((partition, log) -> {
-            if (log.isLost()) {
-                lost.add(partition);
-            }
-        });
+        lost.addAll(open.lost());
         return List.copyOf(lost);
     }
 
     public boolean isLost(PartitionId partition) {
-        var log = open.get(partition);
-        return content.missingLogs().contains(partition) || (log != null && log.isLost());
+
+        return content.missingLogs().contains(partition) || open.isLost(partition);
     }
 
     /** Whether a start found the log in the middle of a move, and the broker has not been unfenced since. */
@@ -234,11 +232,16 @@ public final class LogDirectory {
 
     /** Does no I/O. */
     public DirectoryUsage usage() {
-        return DirectoryUsage.of(open.values());
+        return DirectoryUsage.of(open.all().values());
     }
 
     public NavigableMap<PartitionId, PartitionLog> openLogs() {
-        return Collections.unmodifiableNavigableMap(open);
+        return open.all();
+    }
+
+    /** The open logs that have, or once had, {@code retention.share.groups}. */
+    public Map<PartitionId, PartitionLog> logsRetainedByShareGroups() {
+        return open.retainedByShareGroups();
     }
 
     /** Durably adds new logs, given topic names by partition. Each folder is created with its first file. */
@@ -273,7 +276,7 @@ public final class LogDirectory {
             health.fail(e);
             throw e;
         }
-        open.put(partition, log);
+        open.add(partition, log);
         return log;
     }
 
@@ -292,7 +295,7 @@ public final class LogDirectory {
             throw new IllegalArgumentException(
                     "log " + partition + " was removed from " + name() + ", or never existed there");
         }
-        Invariant.check(!open.containsKey(partition), "log %s is already open", partition);
+        Invariant.check(!open.all().containsKey(partition), "log %s is already open", partition);
         return new LogStorage(disk, folder, config, health, content.offsets().checkpointOf(partition));
     }
 
@@ -315,7 +318,7 @@ public final class LogDirectory {
 
     /** Renames the folder of an unopened log, which then counts as missing. */
     public synchronized void quarantine(PartitionId partition) {
-        Invariant.check(!open.containsKey(partition), "log %s is open", partition);
+        Invariant.check(!open.all().containsKey(partition), "log %s is open", partition);
         run(() -> {
             content.catalogue().requireFolders(List.of(partition)); // or an empty log would look intact on restart
             content.folders().quarantine(partition, DUPLICATE);
@@ -335,26 +338,30 @@ public final class LogDirectory {
     }
 
     /** Durably deletes logs, open or not. Open slices stay readable. */
-    public synchronized void delete(Collection<PartitionId> partitions) {
-        var held = partitions.stream().filter(content.catalogue()::lists).toList();
-        if (held.isEmpty()) {
-            return;
+    public void delete(Collection<PartitionId> partitions) {
+        List<PartitionId> held;
+        synchronized (this) {
+            held = partitions.stream().filter(content.catalogue()::lists).toList();
+            if (held.isEmpty()) {
+                return;
+            }
+            run(() -> {
+                content.catalogue().beginDelete(held);
+                held.forEach(this::close);
+            });
         }
-        run(() -> {
-            content.catalogue().beginDelete(held);
-            held.forEach(this::close);
-            content.folders().delete(held);
-            content.catalogue().endDelete(held);
-            content.offsets().forget(held);
-            content.missingLogs().removeAll(held);
-        });
+        run(() -> content.folders().delete(held)); // without the lock, so that new logs do not wait
+        synchronized (this) {
+            run(() -> {
+                content.catalogue().endDelete(held);
+                content.offsets().forget(held);
+                held.forEach(content.missingLogs()::remove);
+            });
+        }
     }
 
     void close(PartitionId partition) {
-        var log = open.remove(partition);
-        if (log != null) {
-            log.close();
-        }
+        open.close(partition);
     }
 
     /** Checkpoints changed offsets. Call every few seconds, off the loops. Throws FULL if the disk is full. */
@@ -363,7 +370,7 @@ public final class LogDirectory {
             return;
         }
         try {
-            content.offsets().update(open);
+            content.offsets().update(open.all());
             updateDirectoryFiles();
             DirectoryHealth.runIfSpace(content.metadataPosition()::flush);
             maintainJournal();
@@ -431,7 +438,7 @@ public final class LogDirectory {
      * Frees unused segments and indexes, and rewrites corrupt indexes. Call every few seconds, off the loops. Blocks.
      */
     public void releaseUnusedResources(long nowNanos) {
-        for (var log : open.values()) {
+        for (var log : open.nextInSweep(space.acceptsLeaderAppends() ? SWEEP_LOGS_MAX : Integer.MAX_VALUE)) {
             log.pendingDeletion().delete(nowNanos, !space.acceptsLeaderAppends());
             log.compaction().release(nowNanos);
             log.dropIdleIndexes(nowNanos);
@@ -457,8 +464,7 @@ public final class LogDirectory {
         } catch (DiskException e) {
             health.fail(e);
         } finally {
-            open.values().forEach(PartitionLog::close);
-            open.clear();
+            open.all().keySet().forEach(open::close);
             futureLogs.close();
             content.offsets().close();
             lock.close();
@@ -467,7 +473,7 @@ public final class LogDirectory {
 
     private void closeCleanly(Executor flushing) {
         try {
-            CompletableFuture.allOf(open.values().stream()
+            CompletableFuture.allOf(open.all().values().stream()
                             .map(log -> CompletableFuture.runAsync(log::flushForShutdown, flushing))
                             .toArray(CompletableFuture[]::new))
                     .join();

@@ -5,17 +5,18 @@ import io.flotilla.broker.storage.file.UnsyncedFolders;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.id.PartitionId;
 import java.util.Collection;
-import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The existing and planned log folders of a directory. Modified under the directory's lock, except that a log creates
- * its own folder. Any thread may read.
+ * its own folder, and that deletion needs no lock. Any thread may read.
  */
 final class LogFolders {
     private final Disk disk;
     private final UnsyncedFolders newFolders;
-    private final ConcurrentSkipListMap<PartitionId, LogFolder> folders = new ConcurrentSkipListMap<>();
+    private final Map<PartitionId, LogFolder> folders = new ConcurrentHashMap<>();
 
     LogFolders(Disk disk) {
         this.disk = disk;
