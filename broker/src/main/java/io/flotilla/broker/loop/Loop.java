@@ -17,6 +17,9 @@ public interface Loop {
      */
     void executeNonBlocking(Runnable task);
 
+    /** Enqueues a slow task. Each iteration runs only a few, so other tasks overtake them. Loop thread only. */
+    void executeLater(Runnable task);
+
     /** Calls the member at the end of the current iteration. Loop thread only. */
     void markDirty(LoopMember member);
 

@@ -9,6 +9,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,11 +30,17 @@ public final class PartitionLoop implements Loop, AutoCloseable {
      */
     private static final int TICKS_ONE_IN = 10;
 
+    /** An iteration runs one low-priority task, and another for each this many other tasks, so that none starves. */
+    private static final int LATER_ONE_IN = 64;
+
     private final LoopSettings settings;
     private final Clock clock;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     /** Queue length, including internal events. */
     private final AtomicInteger queued = new AtomicInteger();
+
+    /** The low-priority tasks, at most one per member. They do not count toward the queue's limit. */
+    private final Queue<Runnable> later = new LinkedBlockingQueue<>();
 
     /** Members to call at the end of this iteration. Loop thread only. */
     private final Set<LoopMember> dirty = new LinkedHashSet<>();
@@ -101,6 +108,11 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         }
     }
 
+    @Override
+    public void executeLater(Runnable task) {
+        later.add(task);
+    }
+
     private void enqueue(Runnable task) {
         queued.incrementAndGet();
         tasks.add(task);
@@ -113,7 +125,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
 
     /** Returns false if the caller is still the loop thread, because work is left or the loop is closed. */
     private boolean tryRelease() {
-        if (!tasks.isEmpty() || !dirty.isEmpty() || closed) {
+        if (!tasks.isEmpty() || !later.isEmpty() || !dirty.isEmpty() || closed) {
             return false;
         }
         setTimer();
@@ -186,6 +198,11 @@ public final class PartitionLoop implements Loop, AutoCloseable {
             Workers.handOff();
             task.run();
         }
+        for (int left = 1 + ran / LATER_ONE_IN; left > 0 && !later.isEmpty(); left--) {
+            ran++;
+            Workers.handOff();
+            later.remove().run();
+        }
         endIteration();
         return ran + tickIfDue();
     }
@@ -197,7 +214,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
 
     /** The queue length. Thread-safe. */
     public int queued() {
-        return queued.get();
+        return queued.get() + later.size();
     }
 
     /** Stops the loop after the current iteration and rejects further requests. Thread-safe. */

@@ -95,9 +95,9 @@ public final class Flusher {
         if (first.prefersJournal()) {
             commit(List.of(flush));
         } else if (first.isCommit()) {
-            commitSyncs.add(flush);
+            commitSyncs.add(flush, flush.log.durableEnd() == 0);
         } else {
-            backgroundSyncs.add(flush);
+            backgroundSyncs.add(flush, false);
         }
     }
 
@@ -176,7 +176,7 @@ public final class Flusher {
             if (flush.hasRun || flush.tryJournal()) {
                 group.add(flush);
             } else {
-                commitSyncs.add(flush);
+                commitSyncs.add(flush, flush.log.durableEnd() == 0);
             }
         }
         if (!group.isEmpty()) {

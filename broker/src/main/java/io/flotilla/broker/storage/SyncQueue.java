@@ -9,8 +9,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Starts the segment fsyncs of logs in arrival order, on a bounded number of threads, and holds no thread while it is
- * empty. Its {@link Flusher} queues each log at most once. Thread-safe; needs no closing.
+ * Starts the segment fsyncs of logs on a bounded number of threads, and holds no thread while it is empty. Its
+ * {@link Flusher} queues each log at most once. Thread-safe; needs no closing.
  */
 final class SyncQueue<T> {
     private final Executor threads;
@@ -20,6 +20,12 @@ final class SyncQueue<T> {
 
     /** Guarded by this. */
     private final Queue<T> waiting = new ArrayDeque<>();
+
+    /** Guarded by this: the first flushes of logs, which can come by the thousand. The two queues take turns. */
+    private final Queue<T> waitingFirst = new ArrayDeque<>();
+
+    /** Guarded by this. */
+    private boolean tookFirst;
 
     /** Guarded by this: drains that are scheduled or running. At least 1 while anything waits. */
     private int running;
@@ -32,9 +38,9 @@ final class SyncQueue<T> {
         this.sync = sync;
     }
 
-    void add(T flush) {
+    void add(T flush, boolean isFirst) {
         synchronized (this) {
-            waiting.add(flush);
+            (isFirst ? waitingFirst : waiting).add(flush);
             if (running == threadsMax) {
                 return;
             }
@@ -52,8 +58,9 @@ final class SyncQueue<T> {
 
     private synchronized List<T> take() {
         var group = new ArrayList<T>(groupMax);
-        while (group.size() < groupMax && !waiting.isEmpty()) {
-            group.add(waiting.remove());
+        while (group.size() < groupMax && !(waiting.isEmpty() && waitingFirst.isEmpty())) {
+            tookFirst = !waitingFirst.isEmpty() && (waiting.isEmpty() || !tookFirst);
+            group.add((tookFirst ? waitingFirst : waiting).remove());
         }
         if (group.isEmpty()) {
             running--;

@@ -98,6 +98,21 @@ class ConcurrentFlushTest {
     }
 
     @Test
+    void largeCommitDoesNotWaitForTheFirstCommitsOfNewLogs() {
+        open(new SimulatedDisk("/data"), Runnable::run, scheduled::add, 30);
+        commit(logs.get(0), SMALL);
+        scheduled.remove(0).run();
+        logs.get(0).completeSync(done.remove());
+
+        logs.subList(1, 30).forEach(log -> commit(log, SMALL));
+        commit(logs.get(0), LARGE);
+        scheduled.remove(0).run();
+
+        assertThat(done).hasSize(30);
+        assertThat(done.stream().limit(2).map(FlushTask::log)).contains(logs.get(0));
+    }
+
+    @Test
     void largeCommitDoesNotWaitForABackgroundFlush() throws InterruptedException {
         openBlocking(2);
         flushInBackground(logs.get(0));

@@ -109,6 +109,9 @@ public final class Partition implements FollowerPartition {
     /** Another thread is changing the log; see {@link LogWriter}. */
     private boolean writingOffLoop;
 
+    /** Tasks are deferred behind the first append; see {@link #runOrDeferAppend}. */
+    private boolean yielding;
+
     public Partition(PartitionConfig config, PartitionTopicConfig bounds) {
         this.loop = config.loop();
         this.context = new PartitionContext(
@@ -334,7 +337,7 @@ public final class Partition implements FollowerPartition {
 
     /** Appends batches to the leader's log and acknowledges them according to the request's acks. */
     public void append(AppendRequest request, AppendCallback callback) {
-        if (!offer(() -> validations.add(request, callback))) {
+        if (deferredFull || !loop.offer(() -> runOrDeferAppend(() -> validations.add(request, callback)))) {
             context.rejectedProducers().add(request.batches());
             request.reject(callback, overloaded());
         }
@@ -494,10 +497,15 @@ public final class Partition implements FollowerPartition {
 
     @Override
     public void onResponse(int leaderId, ReceivedResponse response, Runnable consumed) {
-        execute(() -> {
+        Runnable task = () -> {
             guard(() -> role.onResponse(leaderId, response));
             consumed.run();
-        });
+        };
+        if (response.batches().hasRemaining()) {
+            loop.execute(() -> runOrDeferAppend(task));
+        } else {
+            execute(task);
+        }
     }
 
     /** Resolves the range of this replica to digest; works on leaders and followers. */
@@ -701,7 +709,7 @@ public final class Partition implements FollowerPartition {
 
     private void runDeferred() {
         context.markDirty();
-        while (!isPaused() && !deferred.isEmpty()) { // a deferred task may pause again
+        while (!isDeferring() && !deferred.isEmpty()) { // a deferred task may pause again
             deferred.remove().run();
         }
         deferredFull = deferred.size() >= DEFERRED_TASKS_MAX;
@@ -727,8 +735,24 @@ public final class Partition implements FollowerPartition {
         return !deferredFull && loop.offer(() -> runOrDefer(request));
     }
 
+    /** A log's first append creates its files. Thousands of those must not delay the loop's other partitions. */
+    private void runOrDeferAppend(Runnable task) {
+        if (!isDeferring() && log().logEnd() == 0) {
+            yielding = true;
+            loop.executeLater(() -> {
+                yielding = false;
+                runDeferred();
+            });
+        }
+        runOrDefer(task);
+    }
+
+    private boolean isDeferring() {
+        return yielding || isPaused();
+    }
+
     private void runOrDefer(Runnable task) {
-        if (!isPaused()) {
+        if (!isDeferring()) {
             task.run();
         } else {
             deferred.add(task);

@@ -1,7 +1,5 @@
 package io.flotilla.broker.storage.directory;
 
-import java.util.ArrayList;
-import java.util.HashMap;
 import io.flotilla.broker.storage.LogOffsets;
 import io.flotilla.broker.storage.LogStorage;
 import io.flotilla.broker.storage.PartitionLog;
@@ -12,11 +10,12 @@ import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.PartitionId;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -292,15 +291,20 @@ public final class OffsetCheckpoint {
 
     /** Writes the logs' current offsets if any changed. */
     void update(Map<PartitionId, PartitionLog> logs) {
-var changed = new ArrayList<PartitionId>();
-logs.forEach((partition, log) -> { // without the lock, so that commits do not wait for the idle logs
-if (!log.offsets().equals(of(partition))) { changed.add(partition); } });
-updateChanged(changed, logs); }
+        var changed = new ArrayList<PartitionId>();
+        logs.forEach((partition, log) -> { // without the lock, so that commits do not wait for the idle logs
+            if (!log.offsets().equals(of(partition))) {
+                changed.add(partition);
+            }
+        });
+        updateChanged(changed, logs);
+    }
 
-private synchronized void updateChanged(List<PartitionId> changed, Map<PartitionId, PartitionLog> logs) {
+    private synchronized void updateChanged(List<PartitionId> changed, Map<PartitionId, PartitionLog> logs) {
         var updates = new TreeMap<PartitionId, LogOffsets>();
-        changed.forEach(partition -> { var log = logs.get(partition); // it may have been removed or replaced since
- if (log != null && openCheckpoints.containsKey(partition) && log.corruption() == null) {
+        changed.forEach(partition -> {
+            var log = logs.get(partition); // it may have been removed or replaced since
+            if (log != null && openCheckpoints.containsKey(partition) && log.corruption() == null) {
                 var next = merged(partition, log.offsets());
                 if (!next.equals(of(partition))) {
                     updates.put(partition, next);
@@ -333,9 +337,14 @@ private synchronized void updateChanged(List<PartitionId> changed, Map<Partition
 
     private synchronized void remove(Collection<PartitionId> partitions) {
         var removed = new TreeMap<PartitionId, LogOffsets>();
-for (var partition : partitions) { openCheckpoints.remove(partition);
-if (!of(partition).equals(LogOffsets.NONE)) { removed.put(partition, LogOffsets.NONE); } }
-if (!removed.isEmpty()) { write(removed, journalStateWithout(new TreeSet<>(partitions)));
+        for (var partition : partitions) {
+            openCheckpoints.remove(partition);
+            if (!of(partition).equals(LogOffsets.NONE)) {
+                removed.put(partition, LogOffsets.NONE);
+            }
+        }
+        if (!removed.isEmpty()) {
+            write(removed, journalStateWithout(new TreeSet<>(partitions)));
         }
     }
 
@@ -431,8 +440,6 @@ if (!removed.isEmpty()) { write(removed, journalStateWithout(new TreeSet<>(parti
         }
         CommitJournal.deleteUnlistedFiles(file.disk(), trimmed);
     }
-
-    
 
     private @Nullable JournalState journalStateWithout(Set<PartitionId> logs) {
         return journal instanceof CommitJournal commits ? commits.stateWithout(logs) : null;
