@@ -91,7 +91,7 @@ final class FollowerProgress {
         return lagCheck.nowNanos() - slowUntilNanos >= 0 && !isSlow(lagCheck);
     }
 
-    private boolean isSlow(LagCheck lagCheck) {
+    boolean isSlow(LagCheck lagCheck) {
         long lagNanos = lagCheck.nowNanos() - lagCheck.caughtUpAtNanos(reportedOffset, caughtUpAtNanos);
         return lagNanos > lagCheck.lagNanosMax() / SLOW_LAG_DIVISOR;
     }

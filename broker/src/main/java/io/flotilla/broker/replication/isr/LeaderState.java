@@ -14,6 +14,11 @@ public final class LeaderState {
     /** Grace period for a follower's first fetch on an idle partition, in multiples of the maximum lag. */
     private static final int GRACE_PERIOD_IN_LAGS = 5;
 
+    /** A follower trails for this fraction of the maximum lag before the high watermark waits, for at most as long. */
+    private static final int HOLDS_PER_LAG = 4;
+
+    private static final int HOLD_BACKOFF_IN_LAGS = 5;
+
     private final LeaderStart start;
     private final IsrSettings settings;
     private final long beganAtNanos;
@@ -37,6 +42,15 @@ public final class LeaderState {
     /** The earliest time for the next proposal. */
     private long proposeAtNanos;
 
+    /** Whether a follower outside the ISR keeps pace with the high watermark without reaching it. */
+    private boolean trailed;
+
+    /** When the high watermark starts to wait for such a follower. */
+    private long holdAtNanos;
+
+    /** Whether it waits now. */
+    private boolean holding;
+
     public LeaderState(LeaderStart start, CommittedPartition committed, IsrSettings settings, long nowNanos) {
         this.start = start;
         this.settings = settings;
@@ -50,6 +64,7 @@ public final class LeaderState {
         this.ownReported = start.reportedOffset();
         this.highWatermark = start.highWatermark();
         this.proposeAtNanos = nowNanos;
+        this.holdAtNanos = nowNanos;
         samples.take(nowNanos, logEnd);
         applyMetadata(committed, nowNanos);
     }
@@ -172,8 +187,46 @@ public final class LeaderState {
         guard.onContacts(nowNanos, contacts);
     }
 
-    /** The proposal to send now, if any. Called after each event that may matter, and at every tick. */
+    /**
+     * The proposal to send now, if any. Called after each event that may matter, and at every tick. May advance the
+     * high watermark.
+     */
     public Optional<IsrProposal> decide(long nowNanos, Eligibility eligibility) {
+        Optional<IsrProposal> proposal = nextProposal(nowNanos, eligibility);
+        holdForTrailingFollower(nowNanos, eligibility);
+        return proposal;
+    }
+
+    /**
+     * Under steady writes, a follower that is more distant than the ISR never reports the current high watermark, and
+     * could not join (R3). So the high watermark waits for it, briefly and seldom.
+     */
+    private void holdForTrailingFollower(long nowNanos, Eligibility eligibility) {
+        long periodNanos = settings.lagNanosMax() / HOLDS_PER_LAG;
+        boolean wasTrailed = trailed;
+        boolean wasHolding = holding;
+        trailed = maximalIsr.size() < committed.replicas().size()
+                && !change.isInFlight()
+                && !guard.drains()
+                && hasTrailingFollower(lagCheck(nowNanos), eligibility);
+        if (trailed && !wasTrailed) {
+            holdAtNanos = nowNanos + Math.max(periodNanos, holdAtNanos - nowNanos);
+        }
+        holding = trailed && nowNanos - holdAtNanos >= 0 && (!wasHolding || nowNanos - holdAtNanos < periodNanos);
+        if (wasHolding && !holding) {
+            holdAtNanos = nowNanos + HOLD_BACKOFF_IN_LAGS * settings.lagNanosMax();
+            maybeAdvanceHighWatermark();
+        }
+    }
+
+    private boolean hasTrailingFollower(LagCheck lagCheck, Eligibility eligibility) {
+        return followers.all().stream()
+                .anyMatch(follower -> !maximalIsr.contains(follower.brokerId())
+                        && !follower.isSlow(lagCheck)
+                        && follower.canJoinIsr(start.logEnd(), lagCheck, eligibility));
+    }
+
+    private Optional<IsrProposal> nextProposal(long nowNanos, Eligibility eligibility) {
         samples.take(nowNanos, logEnd);
         if (change.isInFlight()) {
             return change.settleDue(nowNanos)
@@ -221,6 +274,7 @@ public final class LeaderState {
     public boolean needsTicks() {
         return change.isInFlight()
                 || guard.drains()
+                || holding
                 || ownReported < logEnd
                 || followers.needsTicks(committed, logEnd, isIdle());
     }
@@ -380,6 +434,9 @@ public final class LeaderState {
     }
 
     private void maybeAdvanceHighWatermark() {
+        if (holding) {
+            return;
+        }
         if (!committed.belowMinIsr()) {
             highWatermark = Math.max(highWatermark, followers.minOffsetInMaximalIsr(ownReported));
         }

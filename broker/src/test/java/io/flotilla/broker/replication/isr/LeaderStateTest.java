@@ -295,4 +295,29 @@ class LeaderStateTest {
                 leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0).lost(3).controllerAgrees();
         assertThat(leader.fetchedBy(3, 0).proposedIsr()).containsExactly(1, 2, 3);
     }
+
+    @Test
+    void r3DistantFollowerJoinsUnderSteadyWrites() {
+        var leader = leaderWith(isr(1, 2));
+        for (int end = 1; end <= 20; end++) {
+            leader.appendedUpTo(end).fetchedBy(2, end).fetchedBy(3, end - 1).after(50);
+        }
+        assertThat(leader.proposedIsr()).containsExactly(1, 2, 3);
+        assertThat(leader.highWatermark()).isEqualTo(19);
+    }
+
+    @Test
+    void r3WatermarkWaitsOnlyBrieflyForAFollowerThatDoesNotJoin() {
+        var leader = leaderWith(isr(1, 2));
+        int heldMs = 0;
+        for (int end = 1; end <= 200; end++) {
+            leader.appendedUpTo(end)
+                    .fetchedBy(2, end)
+                    .fetchedBy(3, leader.highWatermark() - 1)
+                    .after(50);
+            heldMs += leader.highWatermark() < end ? 50 : 0;
+        }
+        assertThat(heldMs).isBetween(50, 750);
+        assertThat(leader.proposals()).isZero();
+    }
 }

@@ -795,8 +795,12 @@ public final class LeaderReplica implements ReplicaRole {
 
     private void propose(long nowNanos) {
         Eligibility inService = context.services().eligibility();
+        long highWatermark = state.highWatermark();
         state.decide(nowNanos, (broker, epoch) -> inService.mayJoin(broker, epoch) && deletions.isIsrEligible(broker))
                 .ifPresent(this::send);
+        if (state.highWatermark() > highWatermark) {
+            context.markDirty();
+        }
     }
 
     private void send(IsrProposal proposal) {
