@@ -88,7 +88,8 @@ public record ConsumerConfig(
                 new FetchSettings.Sizes(
                         values.integer(FETCH_MIN_BYTES, 0),
                         (int) values.number(MAX_PARTITION_FETCH_BYTES, 1, READ_BYTES_MAX),
-                        values.integer(FETCH_MAX_BYTES, 1)),
+                        values.integer(FETCH_MAX_BYTES, 1),
+                        values.isGiven(MAX_PARTITION_FETCH_BYTES) ? 0 : READ_BYTES_MAX),
                 values.integer(FETCH_MAX_WAIT_MS, 0),
                 ResetPolicy.valueOf(reset.toUpperCase(Locale.ROOT)),
                 client.requestTimeoutMs(),

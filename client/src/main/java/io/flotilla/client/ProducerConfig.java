@@ -154,7 +154,8 @@ public record ProducerConfig(
                 values.integer(LINGER_MS, 0),
                 values.number(BUFFER_MEMORY, 1, Long.MAX_VALUE),
                 values.number(MAX_BLOCK_MS, 0, Integer.MAX_VALUE),
-                Codec.valueOf(codec.toUpperCase(Locale.ROOT)));
+                Codec.valueOf(codec.toUpperCase(Locale.ROOT)),
+                values.isGiven(BATCH_SIZE) ? 0 : (int) values.number(MAX_REQUEST_SIZE, 1, REQUEST_BYTES_MAX));
     }
 
     private static ProducerSettings.Delivery delivery(ConfigValues values, ClientConfig client) {

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class PartitionQueue {
     private static final long NO_GAP = Long.MAX_VALUE;
 
+    /** Few batches may be in flight (R20), so a new batch may grow to the partition's backlog divided by this. */
+    private static final int BATCHES_PER_BACKLOG = 16;
+
     private final Key key;
     private final ProducerSettings settings;
     private final Backoff backoff;
@@ -28,6 +31,13 @@ final class PartitionQueue {
 
     private final TreeMap<Long, ProducerBatch> inFlight = new TreeMap<>();
     private long nextOrdinal;
+
+    /** The size of all records that were ever added. */
+    private long addedBytes;
+
+    /** The size limit of the last batch, if a backlog has raised it. */
+    private int backlogBatchBytes;
+
     private @Nullable Identity identity;
     /** The base sequence of the next batch that is sent for the first time under this producer id. */
     private int nextSequence;
@@ -75,15 +85,18 @@ final class PartitionQueue {
         return waiting.size() + inFlight.size();
     }
 
-    /** Appends a record to the last batch, or to a new one if that would exceed {@code batchBytesMax}. */
-    void add(PendingRecord record, int batchBytesMax) {
+    /** Appends a record to the last batch, or to a new one if that is full. A backlog raises the first limit. */
+    void add(PendingRecord record, int batchBytesMax, int backlogBatchBytesMax) {
+        addedBytes += record.sizeBytes();
         Map.Entry<Long, ProducerBatch> last = waiting.lastEntry();
-        if (last != null && last.getValue().tryAdd(record, batchBytesMax)) {
+        if (last != null && last.getValue().tryAdd(record, Math.max(batchBytesMax, backlogBatchBytes))) {
             return;
         }
-        int expected = Math.max(batchBytesMax, record.sizeBytes());
-        ProducerBatch batch =
-                new ProducerBatch(nextOrdinal++, record, settings.batching().codec(), buffers.take(expected));
+        long backlogBytes = isEmpty() ? 0 : addedBytes - oldest().position;
+        backlogBatchBytes = (int) Math.min(backlogBatchBytesMax, backlogBytes / BATCHES_PER_BACKLOG);
+        int expected = Math.max(Math.max(batchBytesMax, backlogBatchBytes), record.sizeBytes());
+        ProducerBatch batch = new ProducerBatch(
+                nextOrdinal++, addedBytes, record, settings.batching().codec(), buffers.take(expected));
         waiting.put(batch.ordinal, batch);
     }
 
@@ -275,9 +288,13 @@ final class PartitionQueue {
 
     /** The creation time of the oldest batch. There must be one. */
     long oldestNanos() {
+        return oldest().createdNanos;
+    }
+
+    private ProducerBatch oldest() {
         Map.Entry<Long, ProducerBatch> flying = inFlight.firstEntry();
         Map.Entry<Long, ProducerBatch> first = flying == null ? waiting.firstEntry() : flying;
-        return first.getValue().createdNanos;
+        return first.getValue();
     }
 
     List<ProducerBatch> removeAll() {

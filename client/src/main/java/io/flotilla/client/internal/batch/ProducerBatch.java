@@ -18,6 +18,9 @@ final class ProducerBatch {
     /** Its fixed index among the batches of its partition. */
     final long ordinal;
 
+    /** The size of its partition's records up to its own first one. */
+    final long position;
+
     /** When its first record was enqueued. */
     final long createdNanos;
 
@@ -39,8 +42,9 @@ final class ProducerBatch {
     /** Whether an attempt under its current producer id had an unknown outcome. */
     private boolean inDoubt;
 
-    ProducerBatch(long ordinal, PendingRecord first, Codec codec, byte[] array) {
+    ProducerBatch(long ordinal, long position, PendingRecord first, Codec codec, byte[] array) {
         this.ordinal = ordinal;
+        this.position = position;
         this.createdNanos = first.enqueuedNanos();
         this.array = array;
         this.builder = new RecordBatchBuilder(codec, array);

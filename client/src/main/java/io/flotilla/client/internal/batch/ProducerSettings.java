@@ -12,8 +12,15 @@ public record ProducerSettings(Batching batching, Delivery delivery) {
      * @param lingerMs how long a batch may wait for more records
      * @param bufferBytes the limit on the total size of incomplete records
      * @param maxBlockMs how long a record may wait for buffer memory or for its topic's metadata
+     * @param backlogBatchBytes what batchBytes may grow to while a partition has a backlog
      */
-    public record Batching(int batchBytes, long lingerMs, long bufferBytes, long maxBlockMs, Codec codec) {
+    public record Batching(
+            int batchBytes, long lingerMs, long bufferBytes, long maxBlockMs, Codec codec, int backlogBatchBytes) {
+        /** Batches do not grow. */
+        public Batching(int batchBytes, long lingerMs, long bufferBytes, long maxBlockMs, Codec codec) {
+            this(batchBytes, lingerMs, bufferBytes, maxBlockMs, codec, batchBytes);
+        }
+
         public Batching {
             if (batchBytes < 0 || lingerMs < 0 || bufferBytes <= 0 || maxBlockMs < 0) {
                 throw new IllegalArgumentException(

@@ -69,6 +69,15 @@ final class Cursor {
 
     /** The maximum size of the response to the fetch in flight. */
     int readBytes;
+
+    final FetchSize fetchSize = new FetchSize();
+
+    /** The fetch that has just returned records. The next advance times it, since callbacks do not know the time. */
+    @Nullable
+    InFlightFetch completed;
+
+    /** Nothing was buffered when those records arrived. */
+    boolean starved;
     /** The last response reached the last readable offset. */
     boolean caughtUp;
     /** A fetch has completed. The first fetch returns immediately; later ones may wait for data. */

@@ -23,8 +23,14 @@ public record FetchSettings(
      * @param readMin the amount that a broker waits for
      * @param readMax the limit for one partition in one response
      * @param bufferMax the limit on fetched but unconsumed data, across all partitions
+     * @param distantReadMax what readMax may grow to while the round trip to a broker limits a partition
      */
-    public record Sizes(int readMin, int readMax, long bufferMax) {
+    public record Sizes(int readMin, int readMax, long bufferMax, int distantReadMax) {
+        /** Fetches do not grow. */
+        public Sizes(int readMin, int readMax, long bufferMax) {
+            this(readMin, readMax, bufferMax, readMax);
+        }
+
         public Sizes {
             if (readMin < 0 || readMax < 1 || bufferMax < 1) {
                 throw new IllegalArgumentException("fetch.min.bytes must be at least 0, and fetch.max.bytes and"

@@ -215,6 +215,13 @@ public final class Fetcher implements FetchLinks.Listener {
         if (cursor.failed || (cursor.flight != null && cursor.locatedIn == view)) { // the common case
             return NEVER;
         }
+        if (cursor.completed != null) {
+            cursor.fetchSize.onResponse(
+                    cursor.completed.brokerId(),
+                    now - cursor.completed.sentNanos(),
+                    cursor.starved && !cursor.caughtUp);
+            cursor.completed = null;
+        }
         bind(cursor);
         Location where = view.locate(cursor.partition, cursor.failedAttempts);
         if (where == null) {
@@ -289,13 +296,20 @@ public final class Fetcher implements FetchLinks.Listener {
 
     /** A caught-up partition reserves little, so that many idle partitions can have a fetch waiting at once. */
     private int readBytes(Cursor cursor) {
-        int most = settings.sizes().readMax();
+        int most = backlogReadBytes(cursor);
         return cursor.caughtUp ? Math.min(most, IDLE_READ_BYTES) : most;
+    }
+
+    /** A grown fetch leaves half of the free buffer to the other partitions. */
+    private int backlogReadBytes(Cursor cursor) {
+        FetchSettings.Sizes sizes = settings.sizes();
+        long limit = Math.min(sizes.distantReadMax(), (sizes.bufferMax() - committed) / 2);
+        return (int) Math.max(sizes.readMax(), Math.min(limit, cursor.fetchSize.bytes(sizes.readMax())));
     }
 
     private boolean hasRoom(Cursor cursor) {
         FetchSettings.Sizes sizes = settings.sizes();
-        boolean ownRoom = cursor.bufferedBytes < 2L * sizes.readMax();
+        boolean ownRoom = cursor.bufferedBytes < 2L * backlogReadBytes(cursor);
         return ownRoom && (committed == 0 || committed + readBytes(cursor) <= sizes.bufferMax());
     }
 
@@ -342,6 +356,8 @@ public final class Fetcher implements FetchLinks.Listener {
         cursor.caughtUp = !response.batches().hasRemaining();
         cursor.checkedEpoch = Math.max(cursor.checkedEpoch, flight.where().leaderEpoch());
         if (response.batches().hasRemaining()) {
+            cursor.completed = flight;
+            cursor.starved = cursor.bufferedBytes == 0;
             positions.accept(cursor, response);
         } else if (response.preferredReadReplica() >= 0) {
             cursor.readReplica.onRedirect(
@@ -378,6 +394,7 @@ public final class Fetcher implements FetchLinks.Listener {
         if (cursor != null) {
             cursor.flight = null;
             cursor.failedAttempts++;
+            cursor.fetchSize.reset();
             if (flight.isToFollower()) {
                 cursor.readReplica.onUnreachable();
             }

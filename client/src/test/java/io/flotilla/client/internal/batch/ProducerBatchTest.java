@@ -33,7 +33,7 @@ class ProducerBatchTest {
 
     private int fullBatchBytes(int limit, int valueBytes, Codec codec) {
         ProducerBatch batch =
-                new ProducerBatch(0, record(valueBytes), codec, new byte[BatchLayout.MAX_PREFIX_BYTES + 100]);
+                new ProducerBatch(0, 0, record(valueBytes), codec, new byte[BatchLayout.MAX_PREFIX_BYTES + 100]);
         while (batch.tryAdd(record(valueBytes), limit)) {
             assertThat(batch.isFull()).isFalse();
         }
