@@ -46,6 +46,7 @@ final class BudgetedFetchTransport implements FetchTransport {
     private static final String NO_LEADER = "no leader is known";
 
     private final FetchTransport delegate;
+    private final Endpoint self;
     private final ConsumeMemory memory;
     private final Clock clock;
     private final Runnable wake;
@@ -79,13 +80,25 @@ final class BudgetedFetchTransport implements FetchTransport {
      * @param onResponse takes over the task that frees the memory of the response that the fetcher has just received
      */
     BudgetedFetchTransport(
-            FetchTransport delegate, ConsumeMemory memory, Clock clock, Runnable wake, Consumer<Runnable> onResponse) {
+            FetchTransport delegate,
+            Endpoint self,
+            ConsumeMemory memory,
+            Clock clock,
+            Runnable wake,
+            Consumer<Runnable> onResponse) {
         this.delegate = delegate;
+        this.self = self;
         this.memory = memory;
         this.clock = clock;
         this.progressNanos = clock.nanos();
         this.wake = wake;
         this.onResponse = onResponse;
+    }
+
+    /** The largest fetch from another broker. A stream delivers one while it fetches the next, within the pool. */
+    static int distantFetchBytes(ConsumeMemory memory) {
+        return (int) Math.min(
+                MESSAGE_BYTES_MAX - RESPONSE_OVERHEAD_BYTES, memory.fetches().capacityBytes() * 2 / 5);
     }
 
     /**
@@ -155,12 +168,16 @@ final class BudgetedFetchTransport implements FetchTransport {
     private void sendQueued(boolean demand, long bufferedBytes) {
         long heldBytes = bufferedBytes;
         for (InFlight sent : inFlight.values()) {
-            heldBytes += sent.fetch().leaseBytes();
+            heldBytes += sent.fetch().leaseBytes() == 0 ? 0 : sent.lease().bytes();
         }
         for (Iterator<Fetch> fetches = queued.values().iterator(); fetches.hasNext(); ) {
             Fetch fetch = fetches.next();
             boolean contended = memory.fetches().isContended();
-            if (nextLease == null && demand && heldBytes < (contended ? CONTENDED_FETCH_BYTES : PREFETCH_BYTES)) {
+            int wantedBytes = fetch.stream().broker.equals(self)
+                    ? FETCH_BYTES
+                    : fetch.command().bytesMax();
+            long heldBytesMax = contended ? CONTENDED_FETCH_BYTES : Math.max(PREFETCH_BYTES, wantedBytes + 1);
+            if (nextLease == null && demand && heldBytes < heldBytesMax) {
                 nextLease = memory.fetches().acquire(fetch.leaseBytes(), wake);
             }
             if (nextLease == null || !nextLease.isGranted()) {
@@ -169,10 +186,17 @@ final class BudgetedFetchTransport implements FetchTransport {
             Lease lease = nextLease;
             nextLease = null;
             fetches.remove();
+            int bytesMax = contended ? CONTENDED_FETCH_BYTES : grow(lease, wantedBytes);
             heldBytes += lease.bytes();
-            transmit(fetch, lease, contended ? CONTENDED_FETCH_BYTES : FETCH_BYTES, 0);
+            transmit(fetch, lease, bytesMax, 0);
         }
         releaseUnusedLease();
+    }
+
+    /** Returns the size of a fetch. Beyond FETCH_BYTES it never waits for memory, and leaves some to other streams. */
+    private int grow(Lease lease, int wantedBytes) {
+        long bytes = Math.min(wantedBytes, memory.fetches().freeBytes() * 2 / 3);
+        return bytes > lease.bytes() && lease.tryResize(bytes + RESPONSE_OVERHEAD_BYTES) ? (int) bytes : FETCH_BYTES;
     }
 
     private void releaseUnusedLease() {
@@ -270,7 +294,7 @@ final class BudgetedFetchTransport implements FetchTransport {
         /** A request for less than FETCH_BYTES means that the fetcher has caught up, so it is sent as a long poll. */
         @Override
         public void send(FetchCommand command) {
-            if (responded && command.bytesMax() == FETCH_BYTES) {
+            if (responded && command.bytesMax() >= FETCH_BYTES) {
                 enqueue(this, command, FETCH_BYTES);
                 return;
             }

@@ -110,13 +110,18 @@ final class RecordFeed {
         this.metadata = new MetadataFollower(
                 context.transports().watch(caller, loop), List.of(context.self()), Limits.RETRY_BACKOFF, random);
         FetchTransport direct = context.transports().fetch(caller, loop, readCommitted);
-        this.transport = new BudgetedFetchTransport(direct, memory, context.clock(), wake, this::takeEvents);
+        this.transport =
+                new BudgetedFetchTransport(direct, context.self(), memory, context.clock(), wake, this::takeEvents);
         this.lookup = new OffsetLookup(metadata, transport, Limits.RETRY_BACKOFF, random);
         this.uncommittedLookup = new OffsetLookup(
                 metadata, context.transports().fetch(caller, loop, false), Limits.RETRY_BACKOFF, random);
         // The fetcher's buffer limit, wait and timeout are unbounded: BudgetedFetchTransport enforces its own.
         FetchSettings settings = new FetchSettings(
-                new FetchSettings.Sizes(1, BudgetedFetchTransport.FETCH_BYTES, Long.MAX_VALUE),
+                new FetchSettings.Sizes(
+                        1,
+                        BudgetedFetchTransport.FETCH_BYTES,
+                        Long.MAX_VALUE,
+                        BudgetedFetchTransport.distantFetchBytes(memory)),
                 Integer.MAX_VALUE,
                 reset,
                 Integer.MAX_VALUE,

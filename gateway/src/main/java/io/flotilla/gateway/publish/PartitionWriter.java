@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -167,7 +168,8 @@ final class PartitionWriter {
             }
             bytes += next.sizeBytes();
             boolean fits = taken.isEmpty()
-                    ? attempts.size() < (next.isSentAlone() ? IN_FLIGHT_MAX : IN_FLIGHT_COALESCING)
+                    ? attempts.size()
+                            < (next.isSentAlone() || isNextRequestFull() ? IN_FLIGHT_MAX : IN_FLIGHT_COALESCING)
                     : !taken.get(0).isSentAlone() && !next.isSentAlone() && bytes <= BatchEncoder.BATCH_BYTES_MAX;
             fits &= transactionalId.isEmpty() || (attempts.isEmpty() && taken.isEmpty());
             if (!fits || next.sequence() <= last) { // a resent sequence waits until nothing is in flight
@@ -177,6 +179,16 @@ final class PartitionWriter {
             taken.add(queue.remove());
         }
         return taken;
+    }
+
+    /** Whether waiting would coalesce nothing more. Estimated from the first two batches, to take constant time. */
+    private boolean isNextRequestFull() {
+        if (queue.size() < 2) {
+            return false;
+        }
+        Iterator<PendingBatch> batches = queue.iterator();
+        long bytes = ((long) batches.next().sizeBytes() + batches.next().sizeBytes()) * queue.size() / 2;
+        return bytes > BatchEncoder.BATCH_BYTES_MAX;
     }
 
     private long lastSequenceInFlight() {

@@ -81,6 +81,15 @@ class SharedBatchTest {
     }
 
     @Test
+    void fullRequestsDoNotWaitBehindFiveInFlight() {
+        for (int i = 0; i < 40; i++) {
+            call(sized(i, 200_000));
+            gateway.pass(0);
+        }
+        assertThat(sent).hasSize(32);
+    }
+
+    @Test
     void callsWithATokenOrBelowTheFeatureLevelShareNothing() {
         String token = new ProducerToken(77, PublishFixture.TOPIC_ID, 1, 1_024).encode();
         IntStream.range(0, 2)

@@ -61,6 +61,14 @@ public final class MemoryPool {
         return lease;
     }
 
+    public long capacityBytes() {
+        return capacityBytes;
+    }
+
+    public long freeBytes() {
+        return capacityBytes - usedBytes.get();
+    }
+
     public boolean isContended() {
         return contended;
     }
