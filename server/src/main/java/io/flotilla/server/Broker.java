@@ -162,6 +162,7 @@ public final class Broker {
     public void close() {
         engine.loops().forEach(PartitionLoop::close);
         base.channels.close();
+        base.replicaChannels.close();
         services.gatewayChannels.close();
         base.coordinators.close();
     }

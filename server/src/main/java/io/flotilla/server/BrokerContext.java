@@ -39,6 +39,10 @@ public final class BrokerContext {
     final BrokerTraffic traffic;
     final MemoryBudget budget;
     final GrpcChannels channels;
+
+    /** Separate connections, so that no other call waits behind replicated batches. */
+    final GrpcChannels replicaChannels;
+
     final KnownVoters voters;
     final GrpcControllerClient controller;
     final GrpcPeerClient peers;
@@ -60,6 +64,7 @@ public final class BrokerContext {
         this.budget = new MemoryBudget(
                 config.network().effectiveMemoryBytes(), config.network().stallMs(), clock);
         this.channels = new GrpcChannels(ports.channels());
+        this.replicaChannels = new GrpcChannels(ports.channels());
         Endpoint internal = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
         this.voters = new KnownVoters(
                 config.quorum().controllers(),

@@ -87,7 +87,14 @@ final class BrokerRole implements AutoCloseable {
         ClientNetwork.checkFits(config.network());
         return open(
                 new BrokerContext(
-                        config, BrokerPorts.real(clock, threads, config.threads(), security::openChannel), security),
+                        config,
+                        BrokerPorts.real(
+                                clock,
+                                threads,
+                                config.threads(),
+                                peer -> security.openChannel(
+                                        peer, config.replication().windowBytes() / 2)),
+                        security),
                 disks,
                 threads,
                 faultHandler,

@@ -59,8 +59,8 @@ final class ReplicaEngine {
                 rpc);
         base.incarnation.attach(streams);
         this.fetcher = new ReplicaFetcher(new ReplicaFetcher.FetcherContext(
-                FetcherSettings.defaults(),
-                new GrpcReplicaTransport(base.channels, base.ports.messages()),
+                FetcherSettings.withCredit(base.config.replication().windowBytes(), base.budget.limitBytes() / 4),
+                new GrpcReplicaTransport(base.replicaChannels, base.ports.messages()),
                 new ImagePeers(base.image, base.config.nodeId(), base.ports.incarnation()),
                 this::follower,
                 base.ports.control(),
@@ -119,7 +119,7 @@ final class ReplicaEngine {
                         isr.drainNanosMax()),
                 defaults.pendingAcksMax(),
                 defaults.pendingFetchesMax(),
-                defaults.replicaFetchBytesMax(),
+                Math.min(replication.fetchBytesMax(), PartitionSettings.REPLICA_FETCH_BYTES_LIMIT),
                 defaults.retryBackoffNanos(),
                 defaults.diskFullBackoffNanos(),
                 defaults.logEndQueryNanosMax());

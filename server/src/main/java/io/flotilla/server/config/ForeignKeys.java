@@ -25,7 +25,6 @@ final class ForeignKeys {
     private static final Map<String, String> IGNORED = Map.of(
             "Flotilla sizes its own threads, queues and socket buffers",
             """
-            num.replica.fetchers
             num.replica.alter.log.dirs.threads queued.max.requests queued.max.request.bytes
             socket.listen.backlog.size socket.receive.buffer.bytes socket.send.buffer.bytes
             replica.socket.receive.buffer.bytes offsets.load.buffer.size log.cleaner.io.buffer.size
@@ -35,7 +34,7 @@ final class ForeignKeys {
             "socket.request.max.bytes group.share.max.size group.share.max.share.sessions",
             "Flotilla's replication and quorum have their own timing and sizes",
             """
-            replica.fetch.backoff.ms replica.fetch.max.bytes replica.fetch.min.bytes replica.fetch.response.max.bytes
+            replica.fetch.backoff.ms replica.fetch.min.bytes
             replica.fetch.wait.max.ms replica.socket.timeout.ms replica.high.watermark.checkpoint.interval.ms
             controlled.shutdown.max.retries controlled.shutdown.retry.backoff.ms controller.socket.timeout.ms
             controller.quorum.election.backoff.max.ms controller.quorum.fetch.timeout.ms

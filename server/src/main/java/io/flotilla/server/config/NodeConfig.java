@@ -136,6 +136,8 @@ public record NodeConfig(
      * The settings of broker liveness and replication.
      *
      * @param probeTimeoutMs below the session timeout; 0 if only that applies
+     * @param fetchBytesMax of one partition, in one response to this broker
+     * @param windowBytes what one leader may have in flight to this broker
      */
     public record Replication(
             int replicaLagTimeMaxMs,
@@ -143,7 +145,9 @@ public record NodeConfig(
             int probeTimeoutMs,
             int heartbeatIntervalMs,
             boolean controlledShutdown,
-            boolean followerFetching) {}
+            boolean followerFetching,
+            int fetchBytesMax,
+            int windowBytes) {}
 
     /**
      * A key and its value.
@@ -240,7 +244,14 @@ public record NodeConfig(
                         probeTimeoutMs(properties),
                         properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS),
                         properties.flag(ServerKey.CONTROLLED_SHUTDOWN_ENABLE),
-                        !properties.text(ServerKey.REPLICA_SELECTOR_CLASS).isEmpty()),
+                        !properties.text(ServerKey.REPLICA_SELECTOR_CLASS).isEmpty(),
+                        Math.min(
+                                properties.number(ServerKey.REPLICA_FETCH_MAX_BYTES),
+                                properties.number(ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES)),
+                        (int) Math.min(
+                                Integer.MAX_VALUE,
+                                properties.number(ServerKey.NUM_REPLICA_FETCHERS)
+                                        * properties.longNumber(ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES))),
                 new BrokerClock.Settings(
                         properties.number(ServerKey.BROKER_CLOCK_SKEW_MAX_MS),
                         properties.number(ServerKey.BROKER_CLOCK_SETTLE_MS)),

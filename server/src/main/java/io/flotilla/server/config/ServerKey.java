@@ -443,6 +443,21 @@ public enum ServerKey {
             "3000",
             ValueCheck.between(250, 600_000),
             "a follower that lags for longer than this is removed from the ISR"),
+    REPLICA_FETCH_MAX_BYTES(
+            "replica.fetch.max.bytes",
+            "1048576",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "bytes of one partition per response to this follower, capped at 8 MiB; the first batch may exceed it"),
+    REPLICA_FETCH_RESPONSE_MAX_BYTES(
+            "replica.fetch.response.max.bytes",
+            "16777216",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "bytes that each leader may have in flight to this follower"),
+    NUM_REPLICA_FETCHERS(
+            "num.replica.fetchers",
+            "1",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "multiplies replica.fetch.response.max.bytes; it adds no threads or connections"),
     REPLICA_SELECTOR_CLASS(
             "replica.selector.class",
             NodeConfig.RACK_AWARE_SELECTOR,

@@ -33,7 +33,10 @@ public final class ServerProperties {
             ServerKey.NUM_IO_THREADS,
             ServerKey.BACKGROUND_THREADS,
             ServerKey.GROUP_COORDINATOR_THREADS,
-            ServerKey.FETCH_MAX_BYTES);
+            ServerKey.FETCH_MAX_BYTES,
+            ServerKey.REPLICA_FETCH_MAX_BYTES,
+            ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES,
+            ServerKey.NUM_REPLICA_FETCHERS);
 
     private final Map<ServerKey, String> values = new EnumMap<>(ServerKey.class);
     /** Where each key was set (a line, the command line or a variable), as a prefix for messages. */

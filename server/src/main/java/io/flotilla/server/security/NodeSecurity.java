@@ -3,6 +3,7 @@ package io.flotilla.server.security;
 import io.flotilla.broker.request.network.ClientSecurity;
 import io.flotilla.broker.request.network.OptionalTls;
 import io.flotilla.broker.request.network.TlsDetector;
+import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.broker.request.rpc.PeerChannelOptions;
 import io.flotilla.broker.request.security.AuditLog;
 import io.flotilla.broker.request.security.Authenticator;
@@ -180,8 +181,14 @@ public final class NodeSecurity implements MetricGroup {
 
     /** A channel to another node's internal listener, without blocking. The caller shuts it down. */
     public ManagedChannel openChannel(Endpoint endpoint) {
-        NettyChannelBuilder builder =
-                PeerChannelOptions.configure(NettyChannelBuilder.forTarget(JvmNameResolverProvider.target(endpoint)));
+        return openChannel(endpoint, 0);
+    }
+
+    /** @param windowBytes raises the HTTP/2 flow control window */
+    public ManagedChannel openChannel(Endpoint endpoint, int windowBytes) {
+        NettyChannelBuilder builder = PeerChannelOptions.configure(
+                        NettyChannelBuilder.forTarget(JvmNameResolverProvider.target(endpoint)))
+                .flowControlWindow(Math.max(ListenerOptions.WINDOW_BYTES, windowBytes));
         if (config.protocols().dialsTls()) {
             builder.sslContext(tls(config.stores()).outbound);
         } else {

@@ -124,6 +124,9 @@ class NodeConfigTest {
         List<ServerKey> formerlyIgnored = List.of(
                 ServerKey.COMPRESSION_TYPE,
                 ServerKey.FETCH_MAX_BYTES,
+                ServerKey.REPLICA_FETCH_MAX_BYTES,
+                ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES,
+                ServerKey.NUM_REPLICA_FETCHERS,
                 ServerKey.NUM_NETWORK_THREADS,
                 ServerKey.NUM_IO_THREADS,
                 ServerKey.BACKGROUND_THREADS,

@@ -29,8 +29,11 @@ import org.jspecify.annotations.Nullable;
  * counted. Thread-safe.
  */
 public final class FollowerThrottle implements ReplicaRequestSender {
-    /** Size limit of a throttled fetch: large responses for many partitions would exceed the rate in bursts. */
+    /** Size limit of a fetch at a low rate: large responses for many partitions would exceed the rate in bursts. */
     static final int FETCH_BYTES_MAX = 64 << 10;
+
+    /** At higher rates fetches grow instead of becoming more frequent, since each takes a round trip. */
+    private static final int FETCHES_PER_SECOND = 10;
 
     private static final double SECOND_NANOS = 1e9;
     /** How often delayed fetches are checked against the metadata, which may lift their throttle. */
@@ -118,7 +121,7 @@ public final class FollowerThrottle implements ReplicaRequestSender {
             fetcher.enqueue(leaderId, partition, request);
             return;
         }
-        int bytes = Math.min(fetch.maxBytes(), FETCH_BYTES_MAX);
+        int bytes = (int) Math.min(fetch.maxBytes(), Math.max(FETCH_BYTES_MAX, rate() / FETCHES_PER_SECOND));
         ThrottledFetch throttled = new ThrottledFetch(leaderId, withMaxBytes(request, fetch, bytes), bytes);
         Committed known = committed.get(partition);
         if (known != null && known.leaderEpoch() == request.leaderEpoch() && known.highWatermark() <= fetch.logEnd()) {

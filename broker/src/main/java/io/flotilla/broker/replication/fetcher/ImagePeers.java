@@ -29,6 +29,11 @@ public final class ImagePeers implements ReplicaPeers {
     }
 
     @Override
+    public int count() {
+        return image.get().brokers().all().size() - 1;
+    }
+
+    @Override
     public Optional<ReplicaStreamParams> streamParams(int leaderId) {
         MetadataImage now = image.get();
         Optional<BrokerRegistration> own = now.brokers()

@@ -188,6 +188,10 @@ final class LeaderStream {
         tickLater();
     }
 
+    private long creditShare() {
+        return context.settings().creditBytesAmong(context.peers().count());
+    }
+
     private void drop() {
         Attempt attempt = current;
         current = null;
@@ -201,6 +205,7 @@ final class LeaderStream {
         private static final int GRANTS_PER_CREDIT = 4;
 
         private final ReplicaStreamParams params;
+        private final long creditBytes = creditShare();
         /** Bytes consumed since credit was last granted. */
         private final AtomicLong consumedBytes = new AtomicLong();
 
@@ -216,7 +221,7 @@ final class LeaderStream {
         }
 
         void begin() {
-            stream = context.transport().open(params, context.settings().creditBytes(), this);
+            stream = context.transport().open(params, creditBytes, this);
         }
 
         /** Drops requests until the leader accepts the stream; every partition then sends its request again. */
@@ -255,6 +260,9 @@ final class LeaderStream {
                 return accepted
                         ? "timed out waiting for a message from the leader"
                         : "timed out waiting for the leader to accept the stream";
+            }
+            if (creditBytes > 2 * creditShare()) {
+                return "the cluster has grown, so the stream gets less memory";
             }
             return expected.filter(params::equals).isPresent() ? "" : "the broker registrations changed";
         }
@@ -302,9 +310,7 @@ final class LeaderStream {
 
         private void onConsumed(long bytes) {
             ReplicaTransport.Stream open = stream;
-            if (bytes > 0
-                    && consumedBytes.addAndGet(bytes) >= context.settings().creditBytes() / GRANTS_PER_CREDIT
-                    && open != null) {
+            if (bytes > 0 && consumedBytes.addAndGet(bytes) >= creditBytes / GRANTS_PER_CREDIT && open != null) {
                 open.grant(consumedBytes.getAndSet(0));
             }
         }

@@ -9,4 +9,7 @@ public interface ReplicaPeers {
 
     /** Whether the broker is registered, unfenced and not shutting down. */
     boolean mayLead(int brokerId);
+
+    /** The number of other registered brokers. */
+    int count();
 }

@@ -1,6 +1,7 @@
 package io.flotilla.broker.replication.partition;
 
 import io.flotilla.broker.replication.partition.context.PartitionContext;
+import io.flotilla.broker.replication.partition.context.PartitionSettings;
 import io.flotilla.broker.storage.scrub.StoredBatchCheck;
 import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.broker.storage.segment.LogView;
@@ -32,7 +33,7 @@ final class CorruptionChecker {
             return;
         }
         inFlight++;
-        int bytesMax = context.settings().replicaFetchBytesMax();
+        int bytesMax = PartitionSettings.REPLICA_FETCH_BYTES_LIMIT;
         LogView view = context.log().view();
         context.flusher().execute(() -> {
             StoredBatchCheck check = StoredBatchCheck.of(view, offset, view.logEnd(), bytesMax);

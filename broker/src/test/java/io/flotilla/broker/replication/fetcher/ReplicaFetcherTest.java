@@ -23,7 +23,7 @@ class ReplicaFetcherTest {
     private static final int LEADER = 2;
     private static final PartitionId ORDERS = Cluster.ORDERS_0;
     private static final FetcherSettings SETTINGS =
-            new FetcherSettings(1_000, 500 * MS, 2_000 * MS, 10_000 * MS, new Backoff.Limits(20, 500));
+            new FetcherSettings(1_000, 1_000, 500 * MS, 2_000 * MS, 10_000 * MS, new Backoff.Limits(20, 500));
 
     private final SimulatedLoop loop = new SimulatedLoop();
     private final ScriptedTransport transport = new ScriptedTransport();
@@ -230,6 +230,27 @@ class ReplicaFetcherTest {
         assertThat(stream.closed).isTrue();
         sendFetch();
         assertThat(transport.streams).hasSize(1);
+    }
+
+    @Test
+    void peersShareTheCreditOfTheBroker() {
+        FetcherSettings settings = FetcherSettings.withCredit(16 << 20, 200 << 20);
+        assertThat(settings.creditBytesAmong(2)).isEqualTo(16 << 20);
+        assertThat(settings.creditBytesAmong(100)).isEqualTo(2 << 20);
+    }
+
+    @Test
+    void idlePartitionsCauseNoRequests() {
+        sendFetch();
+        ScriptedTransport.Opened stream = leaderAccepts();
+        for (int i = 1; i < 100_000; i++) {
+            fetcher.enqueue(LEADER, new PartitionId(Cluster.ORDERS, i), fetch());
+        }
+        fetcher.send();
+        stream.sent.clear();
+        loop.pass(1_500);
+        sendFetch();
+        assertThat(stream.sent).hasSize(1);
     }
 
     private void sendFetch() {

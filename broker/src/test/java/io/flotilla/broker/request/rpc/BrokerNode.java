@@ -112,7 +112,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         this.incarnation = incarnation;
         this.loop = new PartitionLoop(LoopSettings.defaults(), clock);
         this.fetcher = new ReplicaFetcher(new ReplicaFetcher.FetcherContext(
-                FetcherSettings.defaults(),
+                FetcherSettings.withCredit(16 << 20, 64 << 20),
                 new GrpcReplicaTransport(channels, POOL),
                 new ImagePeers(cluster::image, id, incarnation),
                 requested -> local(requested).map(found -> found),

@@ -108,6 +108,9 @@ public record NodeSettings(
                 Map.entry("log.dirs", "unused"),
                 Map.entry("broker.clock.skew.max.ms", "3600000"), // small clock jumps must not stop expiry
                 Map.entry("network.memory.max.bytes", String.valueOf(64 << 20)),
+                // Simulated logs are small, so only small limits make responses wait for credit and for their turn.
+                Map.entry("replica.fetch.max.bytes", String.valueOf(seed % 4 == 0 ? 2 << 10 : 1 << 20)),
+                Map.entry("replica.fetch.response.max.bytes", String.valueOf(seed % 4 == 0 ? 8 << 10 : 16 << 20)),
                 Map.entry("num.partition.loops", String.valueOf(loops)),
                 Map.entry("offsets.topic.num.partitions", String.valueOf(Math.max(1, groupPartitions))),
                 Map.entry("offsets.topic.replication.factor", "3"),

@@ -20,6 +20,9 @@ public record PartitionSettings(
         long retryBackoffNanos,
         long diskFullBackoffNanos,
         long logEndQueryNanosMax) {
+    /** The largest fetch of any follower. Its response must fit a gRPC message. */
+    public static final int REPLICA_FETCH_BYTES_LIMIT = 8 << 20;
+
     private static final long MS = 1_000_000L;
 
     public static PartitionSettings defaults() {

@@ -86,7 +86,7 @@ public final class FollowerReplica implements ReplicaRole {
                 context.log().lastEpoch(),
                 context.log().pendingDeletion().checkpointedStart(),
                 context.settings().replicaFetchBytesMax(),
-                RESPONSES_PER_FETCH_MAX,
+                diskFull ? 1 : RESPONSES_PER_FETCH_MAX, // the leader would stream records that are discarded
                 context.log().compaction().cleanedOffset()));
     }
 

@@ -27,14 +27,36 @@ import org.jspecify.annotations.Nullable;
  * leader epoch; loop thread only.
  */
 final class PendingFollowerFetches {
-    /** @param previous the records last sent for a pipelined fetch */
+    /** How long renewals may put off a new fetch that is needed, since that idles the link for a round trip. */
+    private static final long RENEWAL_NANOS_MAX = 1_000_000_000L;
+
+    /**
+     * @param fetch what remains of the request's fetch
+     * @param previous the records last sent for a pipelined fetch
+     * @param renewing whether it waits until its last response has been sent
+     */
     private record Pending(
             FollowerStream from,
             ReplicaRequest request,
             ReplicaRequestType.Fetch fetch,
             ReplicaResponseCallback callback,
             long addedAtTick,
-            @Nullable LogSlice previous) {}
+            @Nullable LogSlice previous,
+            long arrivedNanos,
+            boolean renewing) {
+        ReplicaRequestType.Fetch requested() {
+            return (ReplicaRequestType.Fetch) request.type();
+        }
+
+        Pending continued(ReplicaRequestType.Fetch rest, long tick, @Nullable LogSlice sent) {
+            return new Pending(from, request, rest, callback, tick, sent, arrivedNanos, false);
+        }
+
+        Pending renewingAt(long offset) {
+            return new Pending(
+                    from, request, requested().renewedAt(offset), callback, addedAtTick, null, arrivedNanos, true);
+        }
+    }
 
     /** The offsets last sent to a follower, with the stream and session they were sent in. */
     private record SentOffsets(long streamId, long session, long highWatermark, long logStart) {}
@@ -68,7 +90,8 @@ final class PendingFollowerFetches {
             ReplicaRequestType.Fetch fetch,
             ReplicaResponseCallback callback) {
         cancelRead(from.brokerId());
-        delayed.put(from.brokerId(), new Pending(from, request, fetch, callback, ticks, null));
+        delayed.put(
+                from.brokerId(), new Pending(from, request, fetch, callback, ticks, null, context.nowNanos(), false));
     }
 
     void addReadReplica(int brokerId) {
@@ -141,7 +164,7 @@ final class PendingFollowerFetches {
     private void respondIf(Predicate<Pending> due) {
         for (var all = delayed.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Integer, Pending> next = all.next();
-            if (!reads.containsKey(next.getKey()) && due.test(next.getValue())) {
+            if (!reads.containsKey(next.getKey()) && !next.getValue().renewing() && due.test(next.getValue())) {
                 Pending rest = readAndRespond(next.getValue());
                 if (rest == null) {
                     all.remove();
@@ -193,9 +216,48 @@ final class PendingFollowerFetches {
         return fetch.maxResponses() > 1
                 && records.length() < fetch.maxBytes() / 2
                 && records.nextOffset() == context.log().logEnd()
-                && fetch.logStart() >= context.log().logStart()
-                && waiting.request().seenRound() >= leader.round()
+                && !isOutdated(waiting)
                 && isInSync(waiting);
+    }
+
+    private boolean isOutdated(Pending waiting) {
+        return waiting.fetch().logStart() < context.log().logStart()
+                || waiting.request().seenRound() < leader.round();
+    }
+
+    /**
+     * Whether the leader repeats a complete fetch from the next offset, instead of waiting for the follower to do so.
+     * Only a fetch of its own carries the follower's log start and cleaned offsets, and applies a new throttle.
+     */
+    private boolean renews(Pending waiting, LogSlice records) {
+        if (records.isEmpty()
+                || waiting.requested().maxResponses() == 1
+                || !waiting.callback().mayRenew()) {
+            return false;
+        }
+        if (context.nowNanos() - waiting.arrivedNanos() < RENEWAL_NANOS_MAX) {
+            return !isOutdated(waiting) || records.nextOffset() < context.log().logEnd();
+        }
+        return !isOutdated(waiting)
+                && isInSync(waiting)
+                && waiting.fetch().cleanedOffset() >= context.log().compaction().cleanedOffset();
+    }
+
+    /** Returns what stays pending after a response with these records, or null if the follower must fetch again. */
+    private @Nullable Pending remainder(Pending waiting, LogSlice records) {
+        if (continues(waiting, records)) {
+            return waiting.continued(
+                    waiting.fetch().after(records.nextOffset(), records.length()),
+                    ticks,
+                    records.isEmpty() ? waiting.previous() : records);
+        }
+        return renews(waiting, records) ? waiting.renewingAt(records.nextOffset()) : null;
+    }
+
+    private void renew(Pending sent) {
+        if (delayed.replace(sent.from().brokerId(), sent, sent.continued(sent.fetch(), ticks, null))) {
+            context.markDirty();
+        }
     }
 
     /** Returns what stays pending: all of a fetch that waits for the disk, or else what {@link #respond} returns. */
@@ -231,17 +293,8 @@ final class PendingFollowerFetches {
     /** Sends one response. Returns the remainder of a pipelined fetch, or null if the fetch is complete. */
     private @Nullable Pending respond(Pending waiting, @Nullable LogSlice records) {
         ReplicaRequestType.Fetch fetch = waiting.fetch();
-        LogSlice previous = waiting.previous();
         FollowerStream from = waiting.from();
-        Pending rest = records != null && continues(waiting, records)
-                ? new Pending(
-                        from,
-                        waiting.request(),
-                        fetch.after(records.nextOffset(), records.length()),
-                        waiting.callback(),
-                        ticks,
-                        records.isEmpty() ? previous : records)
-                : null;
+        Pending rest = records == null ? null : remainder(waiting, records);
         lastSent.put(
                 from.brokerId(),
                 new SentOffsets(
@@ -259,10 +312,13 @@ final class PendingFollowerFetches {
                 null,
                 null,
                 null,
-                null,
+                fetch.logEnd() < context.log().logStart()
+                        ? context.producersBelow(context.log().logStart())
+                        : null,
                 rest != null,
                 context.log().compaction().markerCleanupOffset());
-        waiting.callback().onResult(new ReplicaResponse(header, records));
+        Runnable onSent = rest != null && rest.renewing() ? () -> context.execute(() -> renew(rest)) : null;
+        waiting.callback().onResult(new ReplicaResponse(header, records, onSent));
         return rest;
     }
 }

@@ -9,7 +9,8 @@ public sealed interface ReplicaRequestType {
      * @param lastEpoch the leader epoch of its last batch, -1 if there is none
      * @param logStart its durable log start offset
      * @param maxBytes size limit of all responses together; a response's first batch is returned even if it is larger
-     * @param maxResponses how many responses the leader may send before the next fetch; at least 1
+     * @param maxResponses how many responses the leader may send for it; at least 1. Above 1, the leader may also renew
+     *     the fetch
      * @param cleanedOffset its cleaner has applied the outcome of every transaction below this offset
      */
     record Fetch(
@@ -24,6 +25,11 @@ public sealed interface ReplicaRequestType {
         /** A fetch with one response. */
         public Fetch(long logEnd, long reportedOffset, int lastEpoch, long logStart, int maxBytes) {
             this(logEnd, reportedOffset, lastEpoch, logStart, maxBytes, 1, 0);
+        }
+
+        /** This fetch from a later offset. */
+        public Fetch renewedAt(long offset) {
+            return new Fetch(offset, reportedOffset, lastEpoch, logStart, maxBytes, maxResponses, cleanedOffset);
         }
 
         /** The remainder of this fetch after a response of this size that ends at the offset. */

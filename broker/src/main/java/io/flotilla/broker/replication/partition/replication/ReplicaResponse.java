@@ -8,6 +8,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param records whole batches from the header's fetch offset, or null. The receiver reads the slice off the loop and
  *     closes it.
+ * @param onSent renews the fetch. The receiver runs it, on any thread, once the transport has read the records.
  */
 public record ReplicaResponse(
-        ReplicaResponseHeader header, @Nullable LogSlice records) {}
+        ReplicaResponseHeader header,
+        @Nullable LogSlice records,
+        @Nullable Runnable onSent) {
+    public ReplicaResponse(ReplicaResponseHeader header, @Nullable LogSlice records) {
+        this(header, records, null);
+    }
+}

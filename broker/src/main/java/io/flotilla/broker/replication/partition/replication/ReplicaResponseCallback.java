@@ -4,4 +4,9 @@ package io.flotilla.broker.replication.partition.replication;
 @FunctionalInterface
 public interface ReplicaResponseCallback {
     void onResult(ReplicaResponse response);
+
+    /** Whether the follower has credit to spare for a fetch that the leader renews; see {@link ReplicaResponse}. */
+    default boolean mayRenew() {
+        return false;
+    }
 }

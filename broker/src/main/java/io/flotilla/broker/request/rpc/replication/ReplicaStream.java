@@ -6,6 +6,7 @@ import io.flotilla.broker.replication.partition.replication.FollowerStream;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.replication.partition.replication.ReplicaResponse;
+import io.flotilla.broker.replication.partition.replication.ReplicaResponseCallback;
 import io.flotilla.broker.replication.partition.replication.ReplicaResponseHeader;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.rpc.BatchesResponse;
@@ -21,12 +22,13 @@ import io.flotilla.proto.internal.v1.FetchReplicaResponse;
 import io.flotilla.proto.internal.v1.OpenReplicaStream;
 import io.flotilla.proto.internal.v1.ReplicaPosition;
 import io.grpc.ServerCall;
+import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,11 +52,8 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
     private final ResponseQueue<BatchesResponse> responses;
     /** The partitions that the follower is fetching. */
     private final Map<PartitionId, Partition> requested = new ConcurrentHashMap<>();
-    /** Bytes of batches that may still be sent; negative after a response that exceeded it. */
-    private final AtomicLong creditBytes = new AtomicLong();
 
-    /** Bytes of batches in queued responses. */
-    private final AtomicLong queuedBytes = new AtomicLong();
+    private final ReplicaWindow window;
 
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -68,6 +67,7 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         this.path = path;
         this.streams = streams;
         this.responses = new ResponseQueue<>(call, path.readers().replication(), this);
+        this.window = new ReplicaWindow(responses::enqueue);
         this.heardAtNanos = path.clock().nanos();
         this.writtenAtNanos = heardAtNanos;
     }
@@ -83,7 +83,7 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
                 throw new IllegalArgumentException("the replica stream is already open");
             }
             if (request.getCreditBytes() > 0) {
-                creditBytes.addAndGet(request.getCreditBytes());
+                window.onGranted(request.getCreditBytes());
                 responses.resume();
             }
             for (ReplicaPosition position : request.getPositionsList()) {
@@ -106,7 +106,7 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
             throw new IllegalArgumentException("credit_bytes is " + open.getCreditBytes() + "; it must be positive");
         }
         FollowerStream admitted = streams.admit(open);
-        creditBytes.set(open.getCreditBytes());
+        window.open(open.getCreditBytes());
         mergeBatches = open.getMergeBatches();
         follower = admitted;
         streams.opened(this, admitted);
@@ -128,21 +128,56 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         } else {
             requested.put(id, partition);
         }
-        partition.onReplicaRequest(from, params, response -> respond(partition, response));
+        partition.onReplicaRequest(from, params, new Responder(partition));
     }
 
-    private void respond(Partition partition, ReplicaResponse response) {
-        RegionBytes batches = response.records() == null ? RegionBytes.NONE : new SliceRegion(response.records());
-        queuedBytes.addAndGet(batches.sizeBytes());
-        responses.enqueue(
-                new BatchesResponse(message(partition.id(), response.header(), batches.sizeBytes()), batches));
-        partition.loop().markDirty(this);
+    private final class Responder implements ReplicaResponseCallback {
+        private final Partition partition;
+
+        Responder(Partition partition) {
+            this.partition = partition;
+        }
+
+        @Override
+        public void onResult(ReplicaResponse response) {
+            RegionBytes batches = response.records() == null ? RegionBytes.NONE : new SliceRegion(response.records());
+            window.add(
+                    partition.id(),
+                    new BatchesResponse(
+                            message(partition.id(), response.header(), batches.sizeBytes()),
+                            response.onSent() == null ? batches : new RenewingRegion(batches, response.onSent())));
+            partition.loop().markDirty(ReplicaStream.this);
+        }
+
+        @Override
+        public boolean mayRenew() {
+            return window.hasSpareCredit();
+        }
+    }
+
+    /** The transport closes a region once it has read it. */
+    private record RenewingRegion(RegionBytes batches, Runnable onSent) implements RegionBytes {
+        @Override
+        public int sizeBytes() {
+            return batches.sizeBytes();
+        }
+
+        @Override
+        public int read(int position, ByteBuffer target) throws IOException {
+            return batches.read(position, target);
+        }
+
+        @Override
+        public void close() {
+            batches.close();
+            onSent.run();
+        }
     }
 
     /** Sends the responses of all partitions of a loop iteration together. */
     @Override
     public void afterIteration(long nowNanos) {
-        if (queuedBytes.get() <= ON_LOOP_BYTES_MAX) {
+        if (window.queuedBytes() <= ON_LOOP_BYTES_MAX) {
             responses.sendOne();
         } else {
             responses.resume();
@@ -158,7 +193,8 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         if (params.type() instanceof ReplicaRequestType.Fetch fetch) {
             ReplicaResponseHeader header = new ReplicaResponseHeader(
                     params.leaderEpoch(), params.session(), fetch.logEnd(), -1, -1, 0, null, null, error);
-            responses.add(BatchesResponse.of(message(id, header, 0)));
+            window.add(id, BatchesResponse.of(message(id, header, 0)));
+            responses.resume();
         }
     }
 
@@ -216,6 +252,8 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
         if (!closed.compareAndSet(false, true)) {
             return false;
         }
+        window.close();
+        responses.resume();
         FollowerStream from = follower;
         if (from != null) {
             streams.closed(this, from);
@@ -227,19 +265,18 @@ final class ReplicaStream extends ServerCall.Listener<FetchReplicaRequest>
 
     @Override
     public boolean canSend(BatchesResponse response) {
-        return !response.hasBatches() || creditBytes.get() > 0;
+        return !response.hasBatches() || window.hasCredit();
     }
 
     @Override
     public BatchesResponse coalesce(BatchesResponse first, Queue<BatchesResponse> waiting) {
-        return first.coalesce(waiting, RESPONSES_PER_MESSAGE_MAX, mergeBatches && creditBytes.get() > 0);
+        return first.coalesce(waiting, RESPONSES_PER_MESSAGE_MAX, mergeBatches && window.hasCredit());
     }
 
     @Override
     public void onWritten(BatchesResponse response) {
         long bytes = response.batches().sizeBytes();
-        creditBytes.addAndGet(-bytes);
-        queuedBytes.addAndGet(-bytes);
+        window.onWritten(bytes);
         path.events().onSent(bytes);
         writtenAtNanos = path.clock().nanos();
     }
