@@ -2,8 +2,8 @@
 # Injects faults into a container cluster under load, and checks for lost, duplicated or reordered records.
 #
 # Usage: chaos.sh list
-#        chaos.sh run NAME... [--seed S] [--minutes M] [--acks all|1] [--keep]
-#        chaos.sh run soak [--seed S] [--minutes M] [--leak RESOURCE,...] [--runbooks] [--hold]
+#        chaos.sh run NAME... [--seed S] [--minutes M] [--acks all|1] [--keep] [--round-trip-ms MS] [--saturate]
+#        chaos.sh run soak [--seed S] [--minutes M] [--leak RESOURCE,...] [--runbooks] [--hold] [--round-trip-ms MS] [--saturate]
 #        chaos.sh check HISTORY [--report FILE]
 #        chaos.sh clean
 #
@@ -15,6 +15,8 @@
 #     --minutes M  duration of fault injection (default 2; 0.1 usually injects one fault)
 #     --acks 1     produce with acks=1, which can lose or duplicate records; power-loss-replicated shows a loss reliably
 #     --keep       also keep the history of a passing run
+#     --round-trip-ms MS  delay the packets between nodes, by half of MS in each direction; needs root
+#     --saturate   keep every core busy with a spinning thread
 #   run soak       age a cluster, replace every node, then follow the runbooks of docs/operate
 #     --minutes M  how long clients run (default 20, at least 3); below 20, the runbooks need --runbooks
 #     --leak R,... make a node leak heap, descriptors, threads or files, which must fail the run
@@ -45,7 +47,7 @@ case "${1:-}" in
     require_java
     require_build
     if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-      (ensure_debian_packages curl e2fsprogs iptables kcat libfaketime openssl xfsprogs) || say "network, disk and clock faults may be unavailable"
+      (ensure_debian_packages curl e2fsprogs iptables kcat libfaketime openssl python3 xfsprogs) || say "network, disk and clock faults may be unavailable"
     fi
     "$FLOTILLA_SCRIPTS/build-image.sh" --cds
     arguments=" $* "

@@ -4,7 +4,9 @@ import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** Checks a scenario's limits on leader changes and client errors, and that an expected loss happened. */
@@ -37,6 +39,9 @@ final class Expectations {
                     history,
                     findings);
         });
+        if (history.has(Mop.Rule.NO_ELECTIONS)) {
+            checkNoElections(history, findings);
+        }
         if (history.has(Mop.Rule.NO_CLIENT_ERRORS)) {
             for (Op op : history.clientErrors()) {
                 findings.add(
@@ -53,6 +58,20 @@ final class Expectations {
                 && Collections.disjoint(
                         findings.counts().keySet(), Set.of(AnomalyKind.LOST_WRITE, AnomalyKind.UNSEEN))) {
             findings.add(AnomalyKind.VACUOUS, "the scenario expects a loss, but no record was lost");
+        }
+    }
+
+    private static void checkNoElections(IndexedHistory history, Findings findings) {
+        Map<String, Mop.Leader> leaders = new HashMap<>();
+        for (Op op : history.ops(Act.LEADER)) {
+            for (Mop mop : op.mops()) {
+                Mop.Leader now = (Mop.Leader) mop;
+                Mop.Leader before = leaders.put(now.key(), now);
+                if (before != null && !before.equals(now)) {
+                    findings.add(
+                            AnomalyKind.FLAPPING, before + " became " + now + " without a fault", List.of(op.idx()));
+                }
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import java.util.Optional;
 /** What a fault needs from the host besides a container engine. */
 public enum Capability {
     FIREWALL("network faults", "iptables util-linux", "iptables nsenter"),
+    PACKET_DELAY("delayed links", "iptables python3 util-linux", "iptables nsenter python3"),
     LOOP_DISKS("disk faults", "e2fsprogs util-linux xfsprogs", "mkfs.ext4 fsfreeze fallocate setsid xfs_io"),
     FAKE_TIME("clock faults", "libfaketime", "");
 

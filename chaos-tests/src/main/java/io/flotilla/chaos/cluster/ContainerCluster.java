@@ -20,12 +20,17 @@ import org.jspecify.annotations.Nullable;
  * removes the containers and their data; so does SIGINT or SIGTERM.
  */
 public final class ContainerCluster implements AutoCloseable {
-    private final PrivateNetwork network = PrivateNetwork.create();
+    private final PrivateNetwork network;
     private final List<ContainerNode> nodes = new CopyOnWriteArrayList<>();
     private @Nullable DriverContainer driver;
     private final Set<Integer> retired = ConcurrentHashMap.newKeySet();
     private volatile Map<String, String> credentials = Map.of();
     private boolean closed;
+
+    /** @param roundTripMs added between nodes, but not to clients; above 0 requires {@link Capability#PACKET_DELAY} */
+    public ContainerCluster(int roundTripMs) {
+        this.network = PrivateNetwork.create(roundTripMs);
+    }
 
     /** An operation on one node. */
     public interface NodeAction {

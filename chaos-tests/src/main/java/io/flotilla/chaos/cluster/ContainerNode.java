@@ -34,6 +34,7 @@ public final class ContainerNode {
     private final Map<String, String> overrides;
     private final @Nullable LoopDisk disk;
     private final Setup setup;
+    private @Nullable PacketDelay delay;
 
     /** One per image that the node has run, oldest first. */
     private final List<GenericContainer<?>> containers = new CopyOnWriteArrayList<>();
@@ -78,6 +79,21 @@ public final class ContainerNode {
         }
         containers.add(container);
         container.start();
+        delayPackets();
+    }
+
+    /** Each start gives the container a new network namespace. */
+    private synchronized void delayPackets() {
+        endDelay();
+        if (network.roundTripMs() > 0) {
+            delay = new PacketDelay(firewall(), network, network.roundTripMs() / 2.0);
+        }
+    }
+
+    private void endDelay() {
+        if (delay != null) {
+            delay.close();
+        }
     }
 
     /**
@@ -208,6 +224,7 @@ public final class ContainerNode {
     /** Starts the stopped container again. */
     public void start() {
         docker().startContainerCmd(container().getContainerId()).exec();
+        delayPackets();
     }
 
     /** Suspends the process. The kernel keeps its connections open. */
@@ -253,6 +270,7 @@ public final class ContainerNode {
             for (int i = containers.size() - 1; i >= 0; i--) {
                 containers.get(i).stop();
             }
+            endDelay();
         }
     }
 }

@@ -29,10 +29,14 @@ public final class Firewall {
         iptables("-F");
     }
 
-    private String iptables(String arguments) throws IOException {
+    Path namespace() throws IOException {
         if (Files.isSameFile(namespace, Path.of("/proc/self/ns/net"))) {
             throw new IllegalStateException(namespace + " is the host's network namespace, not a container's");
         }
-        return Host.run(("nsenter --net=" + namespace + " iptables -w " + arguments).split(" "));
+        return namespace;
+    }
+
+    private String iptables(String arguments) throws IOException {
+        return Host.run(("nsenter --net=" + namespace() + " iptables -w " + arguments).split(" "));
     }
 }

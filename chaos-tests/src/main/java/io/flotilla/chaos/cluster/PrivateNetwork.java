@@ -14,14 +14,16 @@ final class PrivateNetwork implements AutoCloseable {
 
     private final String prefix;
     private final Network network;
+    private final int roundTripMs;
 
-    private PrivateNetwork(String prefix, Network network) {
+    private PrivateNetwork(String prefix, Network network, int roundTripMs) {
+        this.roundTripMs = roundTripMs;
         this.prefix = prefix;
         this.network = network;
     }
 
     /** Picks a random /24 in 10.192.0.0/11 that the engine does not use yet. */
-    static PrivateNetwork create() {
+    static PrivateNetwork create(int roundTripMs) {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         for (int attempt = 1; ; attempt++) {
             String prefix = "10." + random.nextInt(192, 224) + "." + random.nextInt(256) + ".";
@@ -31,7 +33,7 @@ final class PrivateNetwork implements AutoCloseable {
                     .build();
             try {
                 network.getId();
-                return new PrivateNetwork(prefix, network);
+                return new PrivateNetwork(prefix, network, roundTripMs);
             } catch (DockerException e) {
                 if (attempt == ATTEMPTS_MAX) {
                     throw new IllegalStateException(
@@ -41,6 +43,11 @@ final class PrivateNetwork implements AutoCloseable {
                 }
             }
         }
+    }
+
+    /** What the nodes add to a round trip between them. */
+    int roundTripMs() {
+        return roundTripMs;
     }
 
     Network network() {

@@ -122,6 +122,8 @@ public sealed interface Mop {
         UNKNOWN_OUTCOMES_OPTIONAL,
         /** Every client error is an anomaly, except in {@link Workload#HASTY}. */
         NO_CLIENT_ERRORS,
+        /** No leader epoch may change, even if the same node leads again. */
+        NO_ELECTIONS,
         /** The run must lose some records. The loss and its consequences are reported but do not fail the run. */
         LOSS_EXPECTED
     }

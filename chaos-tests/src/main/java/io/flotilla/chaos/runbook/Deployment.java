@@ -51,7 +51,7 @@ public final class Deployment implements AutoCloseable {
     private static final int NODE_UID = 9092;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final ContainerCluster cluster = new ContainerCluster();
+    private final ContainerCluster cluster;
     private final Map<ContainerNode, Map<String, String>> configs = new HashMap<>();
     private final String image;
     private final Map<String, String> sharedConfig;
@@ -60,8 +60,10 @@ public final class Deployment implements AutoCloseable {
     private final Path home;
 
     /** @param jvm sets the heap and the options of each node's JVM */
-    public Deployment(String image, Map<String, String> sharedConfig, ContainerNode.Setup jvm, Clock clock)
+    public Deployment(
+            String image, Map<String, String> sharedConfig, ContainerNode.Setup jvm, int roundTripMs, Clock clock)
             throws IOException {
+        this.cluster = new ContainerCluster(roundTripMs);
         this.image = image;
         this.sharedConfig = sharedConfig;
         this.jvm = jvm;

@@ -1,5 +1,6 @@
 package io.flotilla.chaos.scenario;
 
+import io.flotilla.chaos.cluster.Capability;
 import io.flotilla.chaos.soak.Resource;
 import io.flotilla.chaos.soak.SoakRun;
 import io.flotilla.chaos.soak.SoakSettings;
@@ -70,6 +71,12 @@ public final class RunCommand implements Callable<Integer> {
     @Option(names = "--hold", description = "soak: leave the cluster running after the verdict, until Ctrl-C")
     private boolean hold;
 
+    @Option(names = "--round-trip-ms", description = "delay packets between nodes by this much in all, 0 to 1000")
+    private int roundTripMs;
+
+    @Option(names = "--saturate", description = "keep every core of the host busy")
+    private boolean saturate;
+
     @Override
     public Integer call() throws InterruptedException {
         List<Scenario> scenarios = names.stream()
@@ -77,6 +84,14 @@ public final class RunCommand implements Callable<Integer> {
                 .toList();
         if ((!leaks.isEmpty() || runbooks || hold) && !scenarios.contains(Scenario.SOAK)) {
             throw new ParameterException(spec.commandLine(), "--leak, --runbooks and --hold apply only to soak");
+        }
+        if (roundTripMs < 0 || roundTripMs > 1_000) {
+            throw new ParameterException(spec.commandLine(), "--round-trip-ms " + roundTripMs + ": must be 0 to 1000");
+        }
+        if (roundTripMs > 0) {
+            Capability.PACKET_DELAY.missing().ifPresent(reason -> {
+                throw new ParameterException(spec.commandLine(), reason);
+            });
         }
         List<Scenario> failed = new ArrayList<>();
         for (Scenario scenario : scenarios) {
@@ -103,19 +118,33 @@ public final class RunCommand implements Callable<Integer> {
         if (scenario == Scenario.SOAK) {
             double length = minutes == null ? SoakSettings.FULL_MINUTES : minutes;
             boolean withRunbooks = runbooks || length >= SoakSettings.FULL_MINUTES;
-            return new SoakRun(new SoakSettings(image, drawn, length, results, leaks, withRunbooks, hold), out)::run;
+            return new SoakRun(
+                    new SoakSettings(image, drawn, length, results, leaks, withRunbooks, hold, roundTripMs), out)::run;
         }
-        RunSettings settings = new RunSettings(image, drawn, minutes == null ? 2 : minutes, acks, results, keep);
+        RunSettings settings =
+                new RunSettings(image, drawn, minutes == null ? 2 : minutes, acks, results, keep, roundTripMs);
         return () -> new ScenarioRun(scenario, settings, out).run().holds();
     }
 
     /** An aborted scenario counts as failed, and does not stop the remaining ones. */
     private boolean holds(Scenario scenario, Run run) throws InterruptedException {
+        List<Thread> spinners = Stream.generate(() -> new Thread(RunCommand::spin, "saturate"))
+                .limit(saturate ? Runtime.getRuntime().availableProcessors() : 0)
+                .toList();
+        spinners.forEach(Thread::start);
         try {
             return run.holds();
         } catch (IOException | RuntimeException e) {
             spec.commandLine().getErr().printf("chaos run: %s aborted: %s%n", scenario, e);
             return false;
+        } finally {
+            spinners.forEach(Thread::interrupt);
+        }
+    }
+
+    private static void spin() {
+        while (!Thread.interrupted()) {
+            Thread.onSpinWait();
         }
     }
 

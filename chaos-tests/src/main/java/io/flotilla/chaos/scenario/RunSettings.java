@@ -10,8 +10,10 @@ import java.nio.file.Path;
  * @param acks the producers' setting: all, or 1, which loses records
  * @param folder for the history and the logs
  * @param keep whether to keep them after a passing run
+ * @param roundTripMs added between nodes
  */
-public record RunSettings(String image, long seed, double minutes, String acks, Path folder, boolean keep) {
+public record RunSettings(
+        String image, long seed, double minutes, String acks, Path folder, boolean keep, int roundTripMs) {
     private static final double MINUTES_MIN = 0.1;
     private static final double MINUTES_MAX = 10;
 

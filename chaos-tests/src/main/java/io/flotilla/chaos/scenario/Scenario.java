@@ -18,6 +18,7 @@ import io.flotilla.chaos.fault.Kill;
 import io.flotilla.chaos.fault.LostBroker;
 import io.flotilla.chaos.fault.NetworkPartition;
 import io.flotilla.chaos.fault.NetworkPartition.Shape;
+import io.flotilla.chaos.fault.NoFault;
 import io.flotilla.chaos.fault.Pause;
 import io.flotilla.chaos.fault.PowerLoss;
 import io.flotilla.chaos.fault.RandomMix;
@@ -104,6 +105,7 @@ public enum Scenario {
                     new NetworkPartition(Target.KV_LEADER, Shape.PEERS),
                     new Pause(Target.KV_LEADER),
                     new PowerLoss())),
+    NO_FAULT("inject nothing; there must be no election, and no broker may be fenced", new NoFault()),
     /** Has no single fault and no history, and runs in {@link io.flotilla.chaos.soak.SoakRun}. */
     SOAK("age a cluster by a year in 20 minutes, replace every node, then follow the runbooks", null);
 
@@ -184,6 +186,10 @@ public enum Scenario {
                 atLeast(replicas, replicas, PARTITIONS, 1, Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_CLIENT_ERRORS);
             // Allow one change per partition and of the controller: the first node to stall cannot know that all will.
             case SLOW_DISKS -> new Mop.Expectation(replicas, 0, 0, 0, faults, PARTITIONS, 1, Set.of());
+            // Every node leads a partition, so a fencing would cause an election too.
+            case NO_FAULT ->
+                new Mop.Expectation(
+                        replicas, 0, 0, 0, faults, 0, 0, Set.of(Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_ELECTIONS));
             case SOAK -> throw new IllegalStateException("soak records no history");
         };
     }

@@ -119,7 +119,7 @@ public final class ScenarioRun {
     /** Returns the outage that ended fault injection, if any. */
     private Optional<String> inContainers(RunFolder folder) throws IOException, InterruptedException {
         long beganNanos = clock.nanos();
-        try (ContainerCluster cluster = new ContainerCluster()) {
+        try (ContainerCluster cluster = new ContainerCluster(settings.roundTripMs())) {
             try (HistoryWriter faults = new HistoryWriter(folder.faults(), clock)) {
                 faults.write(Nemesis.PROCESS, OpType.INFO, Act.EXPECT, List.of(expectation()));
                 int spares = scenario == Scenario.LOST_BROKER ? 1 : 0;

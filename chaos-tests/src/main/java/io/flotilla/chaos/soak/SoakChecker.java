@@ -42,7 +42,11 @@ final class SoakChecker {
         }
     }
 
-    record Leader(int node, long epoch) {}
+    record Leader(int node, long epoch, boolean preferred) {
+        Leader(int node, long epoch) {
+            this(node, epoch, false);
+        }
+    }
 
     SoakChecker(PrintWriter out) {
         this.out = out;
@@ -76,7 +80,11 @@ final class SoakChecker {
     synchronized void onLeaders(Map<String, Leader> current) {
         current.forEach((name, leader) -> {
             Leader before = leaders.getOrDefault(name, leader);
-            if (!before.equals(leader)) {
+            boolean returnedAfterFault = faultEndNanos.isPresent()
+                    && !before.preferred()
+                    && leader.preferred()
+                    && leader.epoch() == before.epoch() + 1;
+            if ((before.node() != leader.node() || before.epoch() != leader.epoch()) && !returnedAfterFault) {
                 report(Kind.LEADER_CHANGE, name + " went from " + before + " to " + leader + " without a fault");
             }
         });

@@ -80,7 +80,8 @@ public final class SoakRun {
                 settings.minutes(),
                 HEAP,
                 settings.leaks().isEmpty() ? "" : "; node 1 leaks " + settings.leaks());
-        try (Deployment deployment = new Deployment(settings.image(), NODE_CONFIG, this::configureJvm, clock)) {
+        try (Deployment deployment =
+                new Deployment(settings.image(), NODE_CONFIG, this::configureJvm, settings.roundTripMs(), clock)) {
             try {
                 Operator operator = new Operator(deployment, settings.folder().resolve("commands.log"));
                 deployment.create(3);
@@ -220,7 +221,10 @@ public final class SoakRun {
             topic.partitions()
                     .forEach(partition -> leaders.put(
                             topic.name() + "-" + partition.partition() + " (" + topic.id() + ")",
-                            new Leader(partition.leader(), partition.leaderEpoch())));
+                            new Leader(
+                                    partition.leader(),
+                                    partition.leaderEpoch(),
+                                    partition.leader() == partition.replicas().get(0))));
         }
         return leaders;
     }

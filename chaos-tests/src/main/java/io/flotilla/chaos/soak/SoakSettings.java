@@ -12,9 +12,17 @@ import java.util.Set;
  * @param leaks the leaks to plant in node 1
  * @param runbooks whether to run the runbooks afterwards
  * @param hold whether to leave the cluster running until the process is interrupted
+ * @param roundTripMs added between nodes
  */
 public record SoakSettings(
-        String image, long seed, double minutes, Path folder, Set<Resource> leaks, boolean runbooks, boolean hold) {
+        String image,
+        long seed,
+        double minutes,
+        Path folder,
+        Set<Resource> leaks,
+        boolean runbooks,
+        boolean hold,
+        int roundTripMs) {
     public static final double FULL_MINUTES = 20;
 
     private static final double MINUTES_MIN = 3;

@@ -38,6 +38,16 @@ class ExpectationsTest {
     }
 
     @Test
+    void anyElectionFailsARunWithoutFaults() {
+        assertThat(expecting(Mop.Rule.NO_ELECTIONS).leads("t-0", 1).anomalies()).isEmpty();
+        assertThat(expecting(Mop.Rule.NO_ELECTIONS)
+                        .leads("t-0", 1)
+                        .leads("t-0", 2)
+                        .anomalies())
+                .containsOnly(AnomalyKind.FLAPPING);
+    }
+
+    @Test
     void clientErrorsFailOnlyScenariosThatForbidThem() {
         assertThat(fails(expecting(Mop.Rule.NO_CLIENT_ERRORS), Workload.GROUP).anomalies())
                 .containsOnly(AnomalyKind.CLIENT_ERROR);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class RunSettingsTest {
     private static RunSettings settings(double minutes, String acks) {
-        return new RunSettings("flotilla:latest", 1, minutes, acks, Path.of("x"), false);
+        return new RunSettings("flotilla:latest", 1, minutes, acks, Path.of("x"), false, 0);
     }
 
     @Test

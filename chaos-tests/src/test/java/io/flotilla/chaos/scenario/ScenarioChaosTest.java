@@ -64,14 +64,14 @@ class ScenarioChaosTest {
         Path folder = Path.of("target", "chaos", scenario + "-" + seed).toAbsolutePath();
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         if (scenario == Scenario.SOAK) {
-            var settings = new SoakSettings(IMAGE, seed, MINUTES, folder, Set.of(), false, false);
+            var settings = new SoakSettings(IMAGE, seed, MINUTES, folder, Set.of(), false, false, 0);
             assertThat(new SoakRun(settings, out).run())
                     .as("seed %d, samples and logs in %s", seed, folder)
                     .isTrue();
             return;
         }
         Verdict verdict =
-                new ScenarioRun(scenario, new RunSettings(IMAGE, seed, MINUTES, "all", folder, false), out).run();
+                new ScenarioRun(scenario, new RunSettings(IMAGE, seed, MINUTES, "all", folder, false, 0), out).run();
         assertThat(verdict.holds())
                 .as("seed %d, history in %s: %s", seed, folder, verdict.examples())
                 .isTrue();
