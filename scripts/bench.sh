@@ -12,6 +12,7 @@
 #        bench.sh scale [OPERATION...] [--size N] [--one-size] [--flotilla-only] [--nodes 1|3] [--heap-mib N]
 #                 [--timeout S] [--config KEY=VALUE]... [--flame-graph DIR] [--base-port PORT]
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
+#        bench.sh distance [ROW...] [--round-trip-ms MS]
 #        bench.sh backlog [--kafka-client] [--nice-consumers] [--backlog-mib N] [--warm-up S] [--base-port PORT]
 #        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
@@ -38,6 +39,8 @@
 #                     (default: all); each also runs those that it needs. --one-size omits the larger size, and --config
 #                     sets a key of Flotilla's nodes. Defaults: 3 nodes, 1024 MiB of heap, 120 s for each operation
 #   gateway           compare PublishStream and Consume through a generated stub with the Java client
+#   distance          measure one partition's replication and fetches with a round trip of 50 ms and without, beside
+#                     plain TCP. Needs root, for a network namespace
 #   backlog           measure a quiet topic's write latency, alone and while 16 consumers read a backlog (default
 #                     2048 MiB) from its leader. Needs root, for a loop device whose reads a cgroup limits to 125 MiB/s.
 #                     --nice-consumers gives the consumers the lowest CPU priority, as if they ran on other hosts
@@ -103,8 +106,9 @@ measured_commit() {
   fi
 }
 
+launcher=() heap=(-Xmx256m)
 bench() {
-  "$(java_command)" -Xmx256m -Dflotilla.bench.commit="$(measured_commit)" \
+  "${launcher[@]}" "$(java_command)" "${heap[@]}" -Dflotilla.bench.commit="$(measured_commit)" \
     -cp "$target/flotilla/lib/*:$FLOTILLA_LIB/*" io.flotilla.bench.Main "$@"
 }
 
@@ -115,7 +119,7 @@ if [ "$1" = list ] || [ "$1" = report ]; then
 fi
 command -v ss >/dev/null || ensure_debian_packages iproute2 >&2
 with_kafka=true
-case $1 in backlog | gateway | machine | kv | queue-latency | silent-failover) with_kafka=false ;; esac
+case $1 in backlog | distance | gateway | machine | kv | queue-latency | silent-failover) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
 if [ "$1" = scale ] && [[ " $* " == *" --flotilla-only "* ]]; then with_kafka=false; fi
 if $with_kafka && ! [ "$target/kafka/complete" -nt "$FLOTILLA_ROOT/bench/kafka/pom.xml" ]; then
@@ -230,6 +234,12 @@ table() {
 case $1 in
   table | queues) table "$@" ;;
   backlog) on_slow_disk bench "$@" "${paths[@]}" ;;
+  distance)
+    [ "$(id -u)" = 0 ] || die "distance needs root, for a network namespace"
+    ensure_debian_packages iptables python3 >&2
+    launcher=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh)
+    heap=(-Xms1g -Xmx1g -XX:+AlwaysPreTouch) # this JVM runs the clients
+    bench "$@" --delay-script "$FLOTILLA_ROOT/chaos-tests/src/main/resources/delay-packets.py" "${paths[@]}" ;;
   kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
   failover | gateway | machine | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;

@@ -5,6 +5,7 @@ import io.flotilla.bench.report.ReportCommand;
 import io.flotilla.bench.scale.ScaleCommand;
 import io.flotilla.bench.silent.SilentFailoverCommand;
 import io.flotilla.bench.workload.BacklogCommand;
+import io.flotilla.bench.workload.DistanceCommand;
 import io.flotilla.bench.workload.FailoverCommand;
 import io.flotilla.bench.workload.GatewayCommand;
 import io.flotilla.bench.workload.KvBenchCommand;
@@ -33,6 +34,7 @@ import picocli.CommandLine.ParameterException;
             SilentFailoverCommand.class,
             ScaleCommand.class,
             GatewayCommand.class,
+            DistanceCommand.class,
             BacklogCommand.class,
             QueuesCommand.class,
             QueueLatencyCommand.class,
