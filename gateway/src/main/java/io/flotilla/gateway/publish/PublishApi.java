@@ -8,7 +8,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CreateProducerTokenRequest;
@@ -37,10 +36,6 @@ public final class PublishApi {
     private final PublishRouter router;
     private final PublishRouter redrives;
     private final AtomicInteger sessions = new AtomicInteger();
-    private volatile WidestTopic widest = new WidestTopic(TopicsImage.EMPTY, 0);
-
-    /** The highest partition count in an image. */
-    private record WidestTopic(TopicsImage topics, int partitions) {}
 
     public PublishApi(GatewayContext context) {
         this.context = context;
@@ -125,21 +120,10 @@ public final class PublishApi {
     }
 
     /** An upper bound on {@link PublishSession#overheadBytes} for a request of this size to any existing topic. */
-    @SuppressWarnings("ReferenceEquality") // images are immutable, and equals would compare every topic
     public long overheadBytesMax(long requestBytes) {
-        TopicsImage topics = context.image().get().topics();
-        WidestTopic known = widest;
-        if (known.topics() != topics) {
-            known = new WidestTopic(
-                    topics,
-                    topics.byName().values().stream()
-                            .mapToInt(topic -> topic.partitions().size())
-                            .max()
-                            .orElse(0));
-            widest = known;
-        }
+        int partitions = context.image().get().topics().partitionsPerTopicMax();
         long records = Math.min(requestBytes / RECORD_BYTES_MIN, PublishValidator.RECORDS_MAX);
-        return OrderedSession.overheadBytes(Math.min(records, known.partitions()), records);
+        return OrderedSession.overheadBytes(Math.min(records, partitions), records);
     }
 
     /** The error with which to fail a unary call; empty unless all records failed with the same outcome. */

@@ -110,5 +110,6 @@ final class Predicates {
             recounted = recounted.with(topic);
         }
         assertThat(image.topics().loads()).isEqualTo(recounted.loads());
+        assertThat(image.topics().sizes()).isEqualTo(recounted.sizes());
     }
 }

@@ -9,6 +9,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import org.pcollections.PMap;
+import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
@@ -16,15 +17,17 @@ import org.pcollections.TreePMap;
  *
  * @param defaults the configs that every topic inherits; derived from the broker configs by {@link MetadataImage}
  * @param partitionCount the total over all topics
+ * @param sizes the number of topics by partition count
  */
 public record TopicsImage(
         PMap<String, TopicImage> byName,
         PMap<TopicId, TopicImage> byId,
         PMap<String, String> defaults,
         int partitionCount,
-        BrokerLoads loads) {
-    public static final TopicsImage EMPTY =
-            new TopicsImage(TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), 0, BrokerLoads.EMPTY);
+        BrokerLoads loads,
+        PSortedMap<Integer, Integer> sizes) {
+    public static final TopicsImage EMPTY = new TopicsImage(
+            TreePMap.empty(), TreePMap.empty(), TreePMap.empty(), 0, BrokerLoads.EMPTY, TreePMap.empty());
 
     public Optional<TopicImage> named(String name) {
         return Optional.ofNullable(byName.get(name));
@@ -45,6 +48,11 @@ public record TopicsImage(
 
     public int count() {
         return byName.size();
+    }
+
+    /** The partition count of the largest topic, or 0. */
+    public int partitionsPerTopicMax() {
+        return sizes.isEmpty() ? 0 : sizes.lastKey();
     }
 
     /** Adds a topic, or replaces the one with its id. */
@@ -74,7 +82,8 @@ public record TopicsImage(
                 byId.plus(topic.id(), added),
                 defaults,
                 partitionCount - replaced + topic.partitions().size(),
-                newLoads);
+                newLoads,
+                resized(replaced, topic.partitions().size()));
     }
 
     public TopicsImage without(TopicId id) {
@@ -86,17 +95,27 @@ public record TopicsImage(
                         byId.minus(id),
                         defaults,
                         partitionCount - topic.partitions().size(),
-                        loads.replace(topic.partitions(), List.of()));
+                        loads.replace(topic.partitions(), List.of()),
+                        resized(topic.partitions().size(), 0));
     }
 
     TopicsImage withDefaults(PMap<String, String> newDefaults) {
         if (defaults.equals(newDefaults)) {
             return this;
         }
-        TopicsImage updated = new TopicsImage(byName, byId, newDefaults, partitionCount, loads);
+        TopicsImage updated = new TopicsImage(byName, byId, newDefaults, partitionCount, loads, sizes);
         for (TopicImage topic : byName.values()) {
             updated = updated.with(topic);
         }
         return updated;
+    }
+
+    private PSortedMap<Integer, Integer> resized(int from, int to) {
+        if (from == to) {
+            return sizes;
+        }
+        int left = sizes.getOrDefault(from, 0) - 1;
+        PSortedMap<Integer, Integer> rest = left > 0 ? sizes.plus(from, left) : sizes.minus(from);
+        return to == 0 ? rest : rest.plus(to, rest.getOrDefault(to, 0) + 1);
     }
 }
