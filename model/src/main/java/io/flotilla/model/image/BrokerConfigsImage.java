@@ -35,7 +35,7 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     // Log replay depends on the next three values, so changing one needs a new feature level.
     private static final long FIXED_HEAP_BYTES = 256L << 20;
 
-    /** About twice what a replica takes, because requests, groups and producers have their own shares of the heap. */
+    /** More than a replica takes, because requests, groups and producers have their own shares of the heap. */
     private static final int HEAP_BYTES_PER_REPLICA = 16 << 10;
 
     /** Whatever the heap, recovery and failover take longer with each replica. */
