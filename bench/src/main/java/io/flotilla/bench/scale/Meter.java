@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Measures steps on one cluster, beside a bystander. Used by one thread. */
 final class Meter {
+    /** Leaves room for the bystander's writes. */
+    private static final double QUIET_CORES_PER_NODE = 0.25;
+
     private final Cluster cluster;
     private final SteadyLoad bystander;
     private final Deadline deadline;
@@ -68,7 +71,8 @@ final class Meter {
 
     private Cost measure(Operation operation, TimedStep step) throws IOException {
         if (operation != Operation.LEADERS) { // which begins when the restart ends
-            Round.settle(settings.work(), List.copyOf(cluster.livePids().values()));
+            Round.settle(
+                    settings.work(), List.copyOf(cluster.livePids().values()), QUIET_CORES_PER_NODE * cluster.size());
         }
         Map<Integer, Long> profiled = settings.flameGraphs() == null ? Map.of() : cluster.livePids();
         for (long pid : profiled.values()) {

@@ -21,7 +21,7 @@ public record Round(String name, String topic, LoadOptions options) {
     static final String RECORDS_PER_SECOND = "records_per_s";
 
     private static final Duration QUIET_SAMPLE = Duration.ofMillis(200);
-    private static final double QUIET_CPU_SECONDS = 0.05;
+    private static final double QUIET_CORES = 0.25;
     private static final int QUIET_SAMPLES_MAX = 15;
 
     /** Runs the measured phase of a warm load generator. */
@@ -31,12 +31,17 @@ public record Round(String name, String topic, LoadOptions options) {
     }
 
     /** Waits for earlier writeback and for the nodes' JIT compilation, so that they do not affect the next round. */
-    public static void settle(Path work, List<Long> nodes) throws IOException {
+    static void settle(Path work, List<Long> nodes) throws IOException {
+        settle(work, nodes, QUIET_CORES);
+    }
+
+    /** @param quietCores the CPU use of all nodes at which they count as idle */
+    public static void settle(Path work, List<Long> nodes, double quietCores) throws IOException {
         Cluster.syncFileSystem(work);
         for (int i = 0; i < QUIET_SAMPLES_MAX; i++) {
             CpuTime before = CpuTime.of(nodes);
             Cluster.pause(QUIET_SAMPLE);
-            if (CpuTime.of(nodes).minus(before).total() <= QUIET_CPU_SECONDS) {
+            if (CpuTime.of(nodes).minus(before).total() <= quietCores * QUIET_SAMPLE.toMillis() / 1e3) {
                 return;
             }
         }
