@@ -138,6 +138,7 @@ final class BrokerServices {
                 base.image,
                 configs(base.config),
                 base.clock,
+                base.ports.lookups(),
                 base.security.authorizer(),
                 shares.admin::topicsOf,
                 shares::toCoordinator);

@@ -79,6 +79,7 @@ class ReplicaVerifierTest {
                     () -> image,
                     new StaticBrokerConfig(1, List.of(), List.of()),
                     loop,
+                    loop,
                     Authorizer.DISABLED,
                     group -> CompletableFuture.completedFuture(Set.of()),
                     request -> coordinator.remove()),

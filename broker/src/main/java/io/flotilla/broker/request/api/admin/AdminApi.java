@@ -10,6 +10,7 @@ import static io.flotilla.model.security.AclOperation.READ;
 
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
@@ -104,12 +105,14 @@ public final class AdminApi {
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
             Clock clock,
+            ControlLoop loop,
             Authorizer authorizer,
             Function<String, CompletableFuture<Set<String>>> shareTopics,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.deadLetters = new DeadLetterConfigs(authorizer, clock, image, shareTopics);
         this.retainingGroups = new RetainingGroupChecks(authorizer, image);
-        this.operations = new AdminOperations(controller, revisions, peers, calls, image, configs, shareCoordinator);
+        this.operations =
+                new AdminOperations(controller, revisions, peers, calls, image, configs, loop, shareCoordinator);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }

@@ -2,6 +2,7 @@ package io.flotilla.broker.request.api.admin;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
 import io.flotilla.broker.replication.verification.ReplicaVerifier;
@@ -95,6 +96,7 @@ final class AdminOperations {
             InFlightCalls calls,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
+            ControlLoop loop,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.controller = controller;
         this.revisions = revisions;
@@ -104,7 +106,7 @@ final class AdminOperations {
                 .noneMatch(setting -> setting.key().equals("delete.topic.enable")
                         && setting.value().equals("false"));
         this.verifier = new ReplicaVerifier(peers, image, shareCoordinator);
-        this.deletion = new DeleteRecordsHandler(peers, calls);
+        this.deletion = new DeleteRecordsHandler(peers, calls, loop);
         this.logDirs = new DescribeLogDirsHandler(peers, image);
         this.logDirMoves = new AlterReplicaLogDirsHandler(peers, image);
         this.traffic = new DescribeTrafficHandler(peers, image);

@@ -1,6 +1,7 @@
 package io.flotilla.broker.request.api.admin;
 
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
@@ -19,12 +20,17 @@ import io.flotilla.proto.v1.DeleteRecordsRequest;
 import io.flotilla.proto.v1.DeleteRecordsResponse;
 import io.flotilla.proto.v1.DeleteRecordsResult;
 import io.flotilla.proto.v1.RecordsToDelete;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Handles DeleteRecords by forwarding each partition to its leader. Thread-safe. */
-record DeleteRecordsHandler(GrpcPeerClient peers, InFlightCalls calls) {
+record DeleteRecordsHandler(GrpcPeerClient peers, InFlightCalls calls, ControlLoop loop) {
+    /** Partitions forwarded at once. Thousands of calls would delay heartbeats and the requests of other clients. */
+    static final int GROUP_PARTITIONS = 32;
+
+    private static final long GROUP_WAIT_MS_MAX = 250;
     private static final int PARTITIONS_MAX = 10_000;
     private static final long TIMEOUT_MS_MAX = 30_000;
     /** Round-trip allowance, so that the leader reports a timeout before the call expires. */
@@ -40,14 +46,40 @@ record DeleteRecordsHandler(GrpcPeerClient peers, InFlightCalls calls) {
                             ErrorCode.INVALID_REQUEST, count + " partitions in one call; send 1 to " + PARTITIONS_MAX)
                     .exception());
         }
-        MetadataImage now = peers.image().get();
         long timeoutMs = timeoutMs(request, caller);
-        List<CompletableFuture<DeleteRecordsResult>> results = request.getPartitionsList().stream()
-                .map(entry -> delete(entry, now, timeoutMs))
-                .toList();
+        long startNanos = peers.clock().nanos();
+        // Partitions that wait for a replica delay the later groups by at most half of the timeout in total.
+        long waitNanos = Math.min(GROUP_WAIT_MS_MAX * MS, timeoutMs * MS / 2 * GROUP_PARTITIONS / count);
+        List<CompletableFuture<List<DeleteRecordsResult>>> results = new ArrayList<>();
+        CompletableFuture<Boolean> turn = CompletableFuture.completedFuture(true);
+        for (int from = 0; from < count; from += GROUP_PARTITIONS) {
+            var entries = request.getPartitionsList().subList(from, Math.min(count, from + GROUP_PARTITIONS));
+            var group = turn.thenCompose(unused -> {
+                long leftMs = Math.max(1, timeoutMs - (peers.clock().nanos() - startNanos) / MS);
+                return CompletableFutures.allAsList(entries.stream()
+                        .map(entry -> delete(entry, peers.image().get(), leftMs))
+                        .toList());
+            });
+            results.add(group);
+            turn = turn.thenCompose(unused -> doneOrAfter(group, waitNanos));
+        }
         return CompletableFutures.allAsList(results)
-                .thenApply(all ->
-                        DeleteRecordsResponse.newBuilder().addAllResults(all).build());
+                .thenApply(all -> DeleteRecordsResponse.newBuilder()
+                        .addAllResults(all.stream().flatMap(List::stream).toList())
+                        .build());
+    }
+
+    /** Completes on the loop, so that groups that fail at once do not nest on the stack. */
+    private CompletableFuture<Boolean> doneOrAfter(CompletableFuture<?> group, long nanos) {
+        var next = new CompletableFuture<Boolean>();
+        ControlLoop.Timer timer = loop.after(nanos, () -> next.complete(true));
+        var unused = group.whenCompleteAsync(
+                (results, failure) -> {
+                    timer.cancel();
+                    next.complete(true);
+                },
+                loop);
+        return next;
     }
 
     private long timeoutMs(DeleteRecordsRequest request, CallContext caller) {

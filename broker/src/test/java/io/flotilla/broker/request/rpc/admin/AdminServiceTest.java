@@ -100,6 +100,7 @@ public class AdminServiceTest {
                             List.of(new StaticBrokerConfig.Setting("node.id", "1", true)),
                             List.of(new StaticBrokerConfig.Setting("retention.ms", "60000", true))),
                     loop,
+                    loop,
                     Authorizer.DISABLED,
                     group -> CompletableFuture.completedFuture(Set.of()),
                     request -> new CompletableFuture<>()),
