@@ -267,9 +267,9 @@ class TransactionFailoverTest {
             lastRoundNanos = world.nowNanos();
         }
 
-        /** The end of the last round that took over a second; now, if that is the current one. */
+        /** The end of the last round that took over 700 ms, as any failover does; now, if that is the current one. */
         long resumedNanos() {
-            return world.nowNanos() - lastRoundNanos > World.SECOND ? world.nowNanos() : resumedNanos;
+            return world.nowNanos() - lastRoundNanos > 700 * World.MS ? world.nowNanos() : resumedNanos;
         }
     }
 }
