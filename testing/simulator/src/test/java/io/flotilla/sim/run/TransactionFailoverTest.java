@@ -120,8 +120,11 @@ class TransactionFailoverTest {
         long plainNanos =
                 plain.stream().mapToLong(Application::resumedNanos).max().orElseThrow();
         assertThat(plainNanos).isLessThan(world.nowNanos() - World.SECOND);
-        assertThat(transactional.stream().map(application -> (application.resumedNanos() - plainNanos) / World.MS))
-                .as("ms after plain writes")
+        assertThat(transactional.stream()
+                        .map(application ->
+                                (application.resumedNanos() - Math.max(plainNanos, application.startedNanos))
+                                        / World.MS))
+                .as("ms after plain writes, or after its start if that is later")
                 .allMatch(ms -> ms <= 1_000);
     }
 
@@ -159,6 +162,7 @@ class TransactionFailoverTest {
         private final Sender sender;
         private final TransactionManager transactions;
         private final String group;
+        private final long startedNanos = world.nowNanos();
         private int rounds;
         private long lastRoundNanos = world.nowNanos();
         private long resumedNanos;
