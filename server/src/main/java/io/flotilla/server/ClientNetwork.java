@@ -51,6 +51,7 @@ final class ClientNetwork implements AutoCloseable {
     private static final long STREAM_CHECK_SECONDS = 5;
     private static final long BUFFER_IDLE_SECONDS = 10;
     private static final long HANDSHAKE_SECONDS = 30;
+    private static final int EXCESS_CONNECTIONS_MAX = 64;
 
     /** Keepalive pings detect and close the connections of hosts that have disappeared. */
     private static final long KEEPALIVE_MINUTES = 5;
@@ -84,7 +85,8 @@ final class ClientNetwork implements AutoCloseable {
         this.workers = eventLoops("client-network", threads);
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, codecs, clock);
         this.responseBuffers = new ResponseBuffers(budget.growthBytesMax());
-        this.connections = new ConnectionQuotas(config.effectiveConnectionsMax(), config.connectionsPerIpMax(), clock);
+        this.connections = new ConnectionQuotas(
+                config.effectiveConnectionsMax(), config.connectionsPerIpMax(), EXCESS_CONNECTIONS_MAX, clock);
         var unused = acceptor.scheduleWithFixedDelay(
                 budget::evictStalled, STALL_CHECK_MS, STALL_CHECK_MS, TimeUnit.MILLISECONDS);
         unused = acceptor.scheduleWithFixedDelay(

@@ -3,6 +3,7 @@ package io.flotilla.kafka.rpc;
 import com.google.common.base.Ascii;
 import com.google.common.primitives.Ints;
 import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.network.ConnectionQuotas;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.network.SliceFileRegion;
 import io.flotilla.broker.request.security.ClientQuotas;
@@ -155,18 +156,24 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        awaitCatchUp(CATCH_UP_POLLS_MAX);
+        awaitAdmission(CATCH_UP_POLLS_MAX);
     }
 
-    /** The protocol has no error for a broker that is starting, and even ApiVersions depends on the metadata. */
-    private void awaitCatchUp(int pollsLeft) {
-        muted = !broker.security().caughtUp().getAsBoolean();
-        if (muted && pollsLeft == 0) {
+    /**
+     * The protocol has no error for a broker that is starting or has too many connections, and even ApiVersions depends
+     * on the metadata.
+     */
+    private void awaitAdmission(int pollsLeft) {
+        ConnectionQuotas.Excess excess = ConnectionQuotas.excess(channel);
+        muted = excess != null || !broker.security().caughtUp().getAsBoolean();
+        if (excess != null && !excess.waits()) {
+            execute(this::close);
+        } else if (muted && pollsLeft == 0) {
             warnClosing(ClientSecurity.NOT_CAUGHT_UP.message());
             close();
         } else if (muted) {
             Runnable poll = () -> {
-                awaitCatchUp(pollsLeft - 1);
+                awaitAdmission(excess == null ? pollsLeft - 1 : pollsLeft);
                 advance();
             };
             unmuteTimer = channel.eventLoop().schedule(poll, CATCH_UP_POLL_MS, TimeUnit.MILLISECONDS);
@@ -190,6 +197,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
+        draining |= ConnectionQuotas.excess(channel) != null;
+
         advance();
     }
 

@@ -16,8 +16,11 @@ public record NetworkConfig(
     /** Large enough that a request of the maximum size does not block all others. */
     static final long MEMORY_BYTES_MIN = 64L << 20;
 
-    /** About twice the memory that an idle consumer's streams and pending fetches take from the budget. */
-    private static final int BUDGET_BYTES_PER_CONNECTION = 32 << 10;
+    /** A connection with two streams takes up to 20 KB of heap outside the budget, so all take under a third. */
+    private static final int HEAP_BYTES_PER_CONNECTION = 64 << 10;
+
+    /** Twice the request memory that the budget guarantees to each connection. */
+    private static final int BUDGET_BYTES_PER_CONNECTION = 16 << 10;
 
     static NetworkConfig of(ServerProperties properties) {
         return new NetworkConfig(
@@ -39,7 +42,11 @@ public record NetworkConfig(
         if (connectionsMax > 0) {
             return connectionsMax;
         }
-        return (int) Math.min(FileDescriptors.limit() / 4, effectiveMemoryBytes() / BUDGET_BYTES_PER_CONNECTION);
+        return (int) Math.min(
+                FileDescriptors.limit() / 4,
+                Math.min(
+                        effectiveMemoryBytes() / BUDGET_BYTES_PER_CONNECTION,
+                        Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION));
     }
 
     /** The smaller of the heap and the direct memory limit: a request passes through both. */

@@ -151,8 +151,9 @@ public enum ServerKey {
             "max.connections",
             "",
             ValueCheck.between(1, Integer.MAX_VALUE),
-            "maximum client connections, beyond which new ones wait; defaults to a quarter of ulimit "
-                    + "-n, capped at 32 per MiB of network.memory.max.bytes"),
+            "maximum client connections, beyond which Kafka clients wait and gRPC calls fail;"
+                    + " defaults to a quarter of ulimit "
+                    + "-n, capped at 64 per MiB of network.memory.max.bytes and 16 per MiB of heap"),
     MAX_CONNECTIONS_PER_IP(
             "max.connections.per.ip",
             "2147483647",

@@ -34,6 +34,9 @@ final class ClientConnection extends Http2FrameListenerDecorator {
     /** The objects of Netty, gRPC and a service for one open stream. */
     private static final int STREAM_OVERHEAD_BYTES = 4 << 10;
 
+    /** A watch and a fetch or produce stream are part of the connection's cost, which max.connections bounds. */
+    private static final int UNCHARGED_STREAMS = 2;
+
     /** Only stream windows apply back-pressure, so that a waiting stream does not block the others. */
     private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
 
@@ -126,7 +129,9 @@ final class ClientConnection extends Http2FrameListenerDecorator {
                 this, stream, new RequestReader(this, stream, account), account, removeEncoding(headers));
         stream.setProperty(streamKey, open);
         transport.addStreams(1);
-        account.charge(STREAM_OVERHEAD_BYTES);
+        if (grpc.connection().numActiveStreams() > UNCHARGED_STREAMS) {
+            account.charge(STREAM_OVERHEAD_BYTES);
+        }
         if (memory.isClosed()) {
             return;
         }

@@ -6,23 +6,34 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
+import io.netty.util.AttributeKey;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Limits connections as Kafka does: at {@code max.connections} the listeners stop accepting until one closes, and a
- * connection beyond {@code max.connections.per.ip} is closed. A handler of all client listeners' server sockets,
- * confined to their one event loop; any thread may read the counts.
+ * Limits connections as Kafka does: beyond {@code max.connections} they wait until one closes, and beyond
+ * {@code max.connections.per.ip} they are closed. A few of each are accepted as {@link Excess}, so that gRPC clients
+ * learn the reason. A handler of all client listeners' server sockets, confined to their one event loop; any thread may
+ * read the counts.
  */
 @ChannelHandler.Sharable
 public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
+    private static final AttributeKey<Excess> EXCESS = AttributeKey.valueOf(ConnectionQuotas.class, "excess");
+    private static final long EXCESS_SECONDS_MAX = 10;
+
     private final int max;
+    private final int excessMax;
     private final int maxPerIp;
     private final ThrottledWarning warning;
     private final Map<InetAddress, Integer> openByIp = new HashMap<>();
@@ -30,10 +41,30 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     private final AtomicInteger open = new AtomicInteger();
     private final AtomicLong rejected = new AtomicLong();
 
-    public ConnectionQuotas(int max, int maxPerIp, Clock clock) {
+    /** The excess connections beyond max.connections, oldest first. */
+    private final Set<Channel> waiting = new LinkedHashSet<>();
+
+    /** The excess connections beyond max.connections.per.ip. */
+    private int rejecting;
+
+    /**
+     * Why a connection must not be served.
+     *
+     * @param waits whether it is admitted when another closes
+     */
+    public record Excess(String reason, boolean waits) {}
+
+    /** @param excessMax how many connections to accept beyond each limit */
+    public ConnectionQuotas(int max, int maxPerIp, int excessMax, Clock clock) {
+        this.excessMax = excessMax;
         this.max = max;
         this.maxPerIp = maxPerIp;
         this.warning = new ThrottledWarning(ConnectionQuotas.class, clock);
+    }
+
+    /** Null once the connection is admitted. Any thread. */
+    public static @Nullable Excess excess(Channel connection) {
+        return connection.hasAttr(EXCESS) ? connection.attr(EXCESS).get() : null;
     }
 
     /** The NIO transport would accept a batch of connections before this handler sees the first. */
@@ -51,33 +82,74 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
         Channel connection = (Channel) accepted;
         InetAddress ip = ((InetSocketAddress) connection.remoteAddress()).getAddress();
         if (openByIp.getOrDefault(ip, 0) >= maxPerIp) {
-            rejected.incrementAndGet();
-            warning.warn(
-                    "Rejected a connection from " + ip.getHostAddress() + ": it has reached max.connections.per.ip="
-                            + maxPerIp + "; close unused clients or raise the limit");
-            connection.unsafe().closeForcibly(); // it has no event loop yet
+            reject(listener, connection, ip);
             return;
         }
         openByIp.merge(ip, 1, Integer::sum);
-        if (open.incrementAndGet() >= max) {
+        if (open.get() >= max) {
+            waiting.add(connection);
+            markExcess(
+                    listener,
+                    connection,
+                    new Excess(
+                            "this broker has reached max.connections=" + max
+                                    + "; close unused clients or raise the limit",
+                            true));
+        } else if (open.incrementAndGet() == max) {
             warning.warn("This broker has reached max.connections=" + max
                     + " and accepts no more until one closes; close unused clients or raise the limit");
-            setAccepting(false);
         }
+        updateAccepting();
+        accept(listener, connection, () -> onClosed(connection, ip));
+    }
+
+    private void reject(ChannelHandlerContext listener, Channel connection, InetAddress ip) {
+        rejected.incrementAndGet();
+        String reason = " has reached max.connections.per.ip=" + maxPerIp + "; close unused clients or raise the limit";
+        warning.warn("Rejected a connection from " + ip.getHostAddress() + ": it" + reason);
+        if (rejecting >= excessMax) {
+            connection.unsafe().closeForcibly(); // it has no event loop yet
+            return;
+        }
+        rejecting++;
+        markExcess(listener, connection, new Excess(ip.getHostAddress() + reason, false));
+        accept(listener, connection, () -> rejecting--);
+    }
+
+    private static void markExcess(ChannelHandlerContext listener, Channel connection, Excess excess) {
+        connection.attr(EXCESS).set(excess);
+        Runnable expire = () -> {
+            if (excess(connection) != null) {
+                var unused = connection.close();
+            }
+        };
+        Future<?> timer = listener.executor().schedule(expire, EXCESS_SECONDS_MAX, TimeUnit.SECONDS);
+        connection.closeFuture().addListener(closed -> timer.cancel(false));
+    }
+
+    private static void accept(ChannelHandlerContext listener, Channel connection, Runnable onClosed) {
         connection.closeFuture().addListener(closed -> {
             if (listener.channel().isOpen()) {
-                listener.executor().execute(() -> onClosed(ip));
+                listener.executor().execute(onClosed);
             }
         });
         listener.fireChannelRead(connection);
     }
 
-    private void onClosed(InetAddress ip) {
+    private void onClosed(Channel connection, InetAddress ip) {
         openByIp.computeIfPresent(ip, (address, count) -> count == 1 ? null : count - 1);
-        setAccepting(open.decrementAndGet() < max);
+        if (waiting.isEmpty()) {
+            open.decrementAndGet();
+        } else if (!waiting.remove(connection)) {
+            Channel oldest = waiting.iterator().next();
+            waiting.remove(oldest);
+            oldest.attr(EXCESS).set(null);
+        }
+        updateAccepting();
     }
 
-    private void setAccepting(boolean accepting) {
+    private void updateAccepting() {
+        boolean accepting = open.get() < max || waiting.size() < excessMax;
         listeners.stream()
                 .filter(Channel::isOpen)
                 .forEach(listener -> listener.config().setAutoRead(accepting));

@@ -2,10 +2,12 @@ package io.flotilla.broker.request.rpc;
 
 import io.flotilla.broker.request.network.CallControl;
 import io.flotilla.broker.request.network.ClientSecurity;
+import io.flotilla.broker.request.network.ConnectionQuotas;
 import io.flotilla.broker.request.security.Authenticator;
 import io.flotilla.broker.request.security.Identity;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.StatusErrors;
 import io.grpc.Context;
@@ -31,6 +33,8 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
+    private static final long EXCESS_RETRY_AFTER_MS = 1_000;
+
     /** Health and reflection, which reveal nothing of the cluster's contents. */
     private static final Set<String> PUBLIC_SERVICES = Set.of(
             "grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection");
@@ -39,6 +43,17 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
     @SuppressWarnings("unchecked") // ClientTransport makes Q and R InputStream
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        CallControl control = Objects.requireNonNull(call.getAttributes().get(CallControl.ATTRIBUTE));
+        ConnectionQuotas.Excess excess = ConnectionQuotas.excess(control.channel());
+        if (excess != null) {
+            close(
+                    call,
+                    FlotillaError.notApplied(ErrorCode.OVERLOADED, excess.reason())
+                            .withRetryAfterMs(EXCESS_RETRY_AFTER_MS)
+                            .exception());
+            var unused = control.channel().close(); // gRPC sends the status first
+            return new ServerCall.Listener<>() {};
+        }
         if (PUBLIC_SERVICES.contains(String.valueOf(call.getMethodDescriptor().getServiceName()))) {
             return next.startCall(call, headers);
         }
@@ -49,6 +64,11 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
                 security);
         pending.authenticate();
         return (ServerCall.Listener<Q>) pending;
+    }
+
+    private static void close(ServerCall<?, ?> call, Throwable failure) {
+        StatusRuntimeException error = StatusErrors.toStatus(failure);
+        call.close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
     }
 
     /** Starts the service after authentication. Buffers no messages: none arrives until the service requests it. */
@@ -111,8 +131,7 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
                 caller = CallContexts.of(identity.principal(), call, headers, security.listener());
                 security.admit(control.channel(), caller);
             } catch (CompletionException | FlotillaException e) {
-                StatusRuntimeException error = StatusErrors.toStatus(e);
-                call.close(error.getStatus(), Objects.requireNonNull(error.getTrailers()));
+                close(call, e);
                 return;
             }
             service = new ThrottledCall(

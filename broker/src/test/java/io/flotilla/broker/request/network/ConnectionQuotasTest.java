@@ -71,7 +71,7 @@ class ConnectionQuotasTest {
     }
 
     private ConnectionQuotas listen(int max, int maxPerIp) {
-        ConnectionQuotas quotas = new ConnectionQuotas(max, maxPerIp, new SystemClock());
+        ConnectionQuotas quotas = new ConnectionQuotas(max, maxPerIp, 0, new SystemClock());
         listener = bind(quotas);
         return quotas;
     }
