@@ -98,6 +98,11 @@ public final class Partition implements FollowerPartition {
     /** Corruption was found after recovery, so the log's in-memory state still covers offsets above it. */
     private boolean corruptSinceRecovery;
 
+    // What the metadata loop last requested. A failover updates thousands of partitions, and each needless task would
+    // take a place in the loop's queue from a request.
+    private PartitionTopicConfig requestedBounds;
+    private boolean drainRequested;
+
     /** Tasks that reached the loop during a pause, in arrival order. The loop keeps serving other partitions. */
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
 
@@ -114,6 +119,7 @@ public final class Partition implements FollowerPartition {
 
     public Partition(PartitionConfig config, PartitionTopicConfig bounds) {
         this.loop = config.loop();
+        this.requestedBounds = bounds;
         this.context = new PartitionContext(
                 config,
                 bounds,
@@ -278,6 +284,10 @@ public final class Partition implements FollowerPartition {
 
     /** Applies a change of the topic's configuration. */
     public void configure(PartitionTopicConfig bounds) {
+        if (bounds.equals(requestedBounds)) {
+            return;
+        }
+        requestedBounds = bounds;
         execute(() -> {
             boolean durabilityChanged = bounds.durability() != context.durability();
             context.configure(bounds);
@@ -290,6 +300,7 @@ public final class Partition implements FollowerPartition {
 
     /** For controlled shutdown (R14): rejects writes, lets pending acknowledgements complete, then resigns. */
     public void drain() {
+        drainRequested = true;
         dispatch(ReplicaRole::drain);
     }
 
@@ -300,12 +311,16 @@ public final class Partition implements FollowerPartition {
 
     /** Drains for a planned leader change. Writes resume while no controller is available to complete it (R13). */
     public void drainAsPlanned() {
+        drainRequested = true;
         dispatch(ReplicaRole::drainAsPlanned);
     }
 
     /** Cancels the drain for a planned leader change that did not happen. */
     public void cancelDrain() {
-        dispatch(ReplicaRole::cancelDrain);
+        if (drainRequested) {
+            drainRequested = false;
+            dispatch(ReplicaRole::cancelDrain);
+        }
     }
 
     /** Stops the replica permanently. {@code stopped} runs on the loop once no fsync or other log I/O is in flight. */

@@ -299,6 +299,16 @@ class ReplicaManagerTest {
     }
 
     @Test
+    void isrChangeTakesOnePlaceInTheQueueThatRequestsShare() {
+        MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
+        show(created);
+
+        node.stage.show(change(created, new PartitionSet(ORDERS, 0, isr(led(1, 0, 1), 1, 2))));
+
+        assertThat(node.partitionLoop.queued()).isOne();
+    }
+
+    @Test
     void withoutALeaderTheReplicaIdles() {
         MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
         show(created);
