@@ -18,7 +18,9 @@ import io.flotilla.broker.replication.replica.ReplicaChange;
 import io.flotilla.broker.replication.replica.ReplicaChange.Role;
 import io.flotilla.broker.replication.replica.ReplicaChanges;
 import io.flotilla.broker.request.rpc.PeerChannelOptions;
+import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
+import io.flotilla.model.delta.Replay;
 import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -29,6 +31,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.MetadataRecords;
 import io.flotilla.proto.internal.v1.AdministerRequest;
 import io.flotilla.proto.internal.v1.ControllerServiceCreateTopicsRequest;
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
@@ -108,16 +111,6 @@ class ControllerScaleTest {
         NodeConfig config = NodeConfig.of("test", ServerProperties.of("test", properties, Map.of()));
         clusterId = config.clusterId();
         long empty = liveHeap();
-        long withController = run(config);
-        long without = liveHeap();
-        System.out.printf(
-                "controller scale: heap per partition: controller %d B, broker %d B%n",
-                (withController - without) / PARTITIONS, (without - empty) / PARTITIONS);
-        restart(config);
-    }
-
-    /** Returns the heap in use at the end. A full collection any earlier could make the controller step down. */
-    private long run(NodeConfig config) {
         try (var controller = new InProcessNode(config)) {
             controller.start();
             awaitController(topic("probe", 1, 1), "INVALID_REPLICATION_FACTOR");
@@ -140,13 +133,9 @@ class ControllerScaleTest {
             assertThat(fenced).containsExactly(VICTIM);
 
             metadataThread.shutdownNow();
-            long heap = liveHeap();
+            printHeap(empty);
             step("stop, writing a snapshot", controller::shutDown);
-            return heap;
         }
-    }
-
-    private void restart(NodeConfig config) {
         try (var controller = new InProcessNode(config)) {
             step("start from the snapshot", () -> {
                 controller.start();
@@ -351,6 +340,20 @@ class ControllerScaleTest {
         System.out.printf(
                 "controller scale: %-32s %6d ms, slowest heartbeat %4d ms%n",
                 name, (CLOCK.nanos() - startNanos) / 1_000_000, heartbeatNanosMax.get() / 1_000_000);
+    }
+
+    /** Measures a broker's share on a copy of its image. Call it last: full collections can depose the controller. */
+    private void printHeap(long empty) {
+        long total = liveHeap();
+        List<MetadataRecord> records = new ArrayList<>();
+        Snapshot.records(image(), record -> records.add(MetadataRecords.ofMessage(MetadataRecords.toMessage(record))));
+        MetadataImage copy = Replay.all(MetadataImage.EMPTY, records);
+        records.clear();
+        long broker = liveHeap() - total;
+        assertThat(copy.topics().loads()).isEqualTo(loads());
+        System.out.printf(
+                "controller scale: heap per partition: controller %d B, broker %d B%n",
+                (total - empty - broker) / PARTITIONS, broker / PARTITIONS);
     }
 
     private static long liveHeap() {
