@@ -106,6 +106,9 @@ public final class Partition implements FollowerPartition {
     /** Tasks that reached the loop during a pause, in arrival order. The loop keeps serving other partitions. */
     private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
 
+    /** The size of the leader's batches in those tasks. */
+    private long deferredBatchBytes;
+
     private volatile boolean deferredFull;
     private @Nullable Consumer<LogPause> pauseRequest;
     private @Nullable LogPause activePause;
@@ -516,11 +519,25 @@ public final class Partition implements FollowerPartition {
             guard(() -> role.onResponse(leaderId, response));
             consumed.run();
         };
-        if (response.batches().hasRemaining()) {
-            loop.execute(() -> runOrDeferAppend(task));
-        } else {
+        int bytes = response.batches().remaining();
+        if (bytes == 0) {
             execute(task);
+            return;
         }
+        loop.execute(() -> {
+            if (isPaused() && deferredBatchBytes >= context.settings().replicaFetchBytesMax()) {
+                // The leader renews the fetch, which would take the credit of all partitions of its stream.
+                long session = response.header().session();
+                consumed.run();
+                runOrDefer(() -> guard(() -> role.onResponseDropped(leaderId, session)));
+            } else {
+                deferredBatchBytes += bytes;
+                runOrDeferAppend(() -> {
+                    deferredBatchBytes -= bytes;
+                    task.run();
+                });
+            }
+        });
     }
 
     /** Resolves the range of this replica to digest; works on leaders and followers. */

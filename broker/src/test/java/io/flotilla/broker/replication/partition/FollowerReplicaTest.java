@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
+import io.flotilla.broker.replication.partition.replication.ReceivedResponse;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
+import io.flotilla.broker.replication.partition.replication.ReplicaResponseHeader;
 import io.flotilla.broker.replication.partition.request.DigestParams;
 import io.flotilla.broker.replication.partition.request.DigestRange;
 import io.flotilla.broker.storage.truncation.EpochEnd;
@@ -17,6 +19,9 @@ import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +38,37 @@ class FollowerReplicaTest {
         assertThat(partition.log().logEnd()).isEqualTo(2);
         assertThat(partition.sent.get(1).type())
                 .isEqualTo(new ReplicaRequestType.Fetch(2, 0, EPOCH, 0, 1 << 20, 16, 0));
+    }
+
+    @Test
+    void pausedFollowerKeepsTheCreditOfOnlyOneFetchAndFetchesTheRestAgain() {
+        var partition = PartitionFixture.replicated().follows(2, EPOCH);
+        long session = partition.lastSent().session();
+        List<LogPause> pauses = new ArrayList<>();
+        partition.partition.pause(pauses::add);
+        AtomicInteger heldBytes = new AtomicInteger();
+        int records = 10_000;
+        long offset = 0;
+        for (int sentBytes = 0; sentBytes < 3 << 20; offset += records) {
+            ByteBuffer batch = TestBatches.stored(offset, EPOCH, new long[records]);
+            int bytes = batch.remaining();
+            sentBytes += bytes;
+            heldBytes.addAndGet(bytes);
+            var header = new ReplicaResponseHeader(EPOCH, session, offset, 0, 0, 0, null, null, null, null, true, 0);
+            partition.partition.onResponse(2, new ReceivedResponse(header, batch), () -> heldBytes.addAndGet(-bytes));
+        }
+        partition.settle();
+        assertThat(heldBytes).hasValueBetween(1 << 20, 2 << 20);
+
+        partition.sent.clear();
+        pauses.get(0).resume();
+        long logEnd = partition.settle().log().logEnd();
+        assertThat(heldBytes).hasValue(0);
+        assertThat(logEnd).isStrictlyBetween(0L, offset);
+        assertThat(partition.sent)
+                .filteredOn(request -> request.type() instanceof ReplicaRequestType.Fetch)
+                .singleElement()
+                .matches(fetch -> fetch.session() > session && fetch.fetchOffset() == logEnd);
     }
 
     @Test

@@ -77,6 +77,9 @@ public interface ReplicaRole {
 
     default void onResponse(int leaderId, ReceivedResponse response) {}
 
+    /** Called in place of {@link #onResponse} for a response of this session whose batches were not kept. */
+    default void onResponseDropped(int leaderId, long session) {}
+
     default void drain() {}
 
     default void afterPendingAcks(Runnable task) {

@@ -121,6 +121,13 @@ public final class FollowerReplica implements ReplicaRole {
         }
     }
 
+    @Override
+    public void onResponseDropped(int leaderId, long session) {
+        if (session == state.session()) {
+            onStreamOpened(leaderId); // the responses that follow would leave a gap
+        }
+    }
+
     private void apply(ReceivedResponse response) {
         ReplicaResponseHeader header = response.header();
         if (header.error() != null) {
