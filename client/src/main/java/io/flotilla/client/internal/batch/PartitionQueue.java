@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class PartitionQueue {
     private static final long NO_GAP = Long.MAX_VALUE;
 
-    /** Few batches may be in flight (R20), so a new batch may grow to the partition's backlog divided by this. */
-    private static final int BATCHES_PER_BACKLOG = 16;
+    private static final int BATCHES_PER_BACKLOG_MIN = 16;
 
     private final Key key;
     private final ProducerSettings settings;
@@ -93,11 +92,22 @@ final class PartitionQueue {
             return;
         }
         long backlogBytes = isEmpty() ? 0 : addedBytes - oldest().position;
-        backlogBatchBytes = (int) Math.min(backlogBatchBytesMax, backlogBytes / BATCHES_PER_BACKLOG);
+        backlogBatchBytes = (int) Math.min(backlogBatchBytesMax, backlogBytes / batchesPerBacklog());
         int expected = Math.max(Math.max(batchBytesMax, backlogBatchBytes), record.sizeBytes());
         ProducerBatch batch = new ProducerBatch(
                 nextOrdinal++, addedBytes, record, settings.batching().codec(), buffers.take(expected));
         waiting.put(batch.ordinal, batch);
+    }
+
+    /**
+     * Few batches may be in flight (R20), so a new batch may grow to the backlog divided by this. At any rate that
+     * delivers the backlog within the delivery timeout, the batches in flight before it take less than a request
+     * timeout.
+     */
+    private long batchesPerBacklog() {
+        ProducerSettings.Timing timing = settings.delivery().timing();
+        long ahead = Math.max(1, settings.delivery().inFlightMax() - 1);
+        return Math.max(BATCHES_PER_BACKLOG_MIN, ahead * timing.deliveryTimeoutMs() / timing.requestTimeoutMs());
     }
 
     /**

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BacklogBatchesTest {
     private static final Map<String, String> DEFAULTS = Map.of("bootstrap.servers", "localhost:1");
@@ -30,6 +32,26 @@ class BacklogBatchesTest {
         assertThat(batchSizes(Map.of("bootstrap.servers", "localhost:1", "batch.size", "16384"), 2_000))
                 .isNotEmpty()
                 .allMatch(bytes -> bytes <= 16_384);
+    }
+
+    /** At the lowest quota or link rate that still delivers the whole backlog in time. */
+    @ParameterizedTest
+    @CsvSource({"5, 30000, 120000", "5, 5000, 120000", "5, 30000, 1200000", "32, 30000, 120000"})
+    void noBatchTimesOutBehindTheOthersInFlight(int inFlight, int requestMs, int deliveryMs) {
+        List<Integer> sizes = batchSizes(
+                Map.of(
+                        "bootstrap.servers", "localhost:1",
+                        "max.in.flight.requests.per.connection", String.valueOf(inFlight),
+                        "request.timeout.ms", String.valueOf(requestMs),
+                        "delivery.timeout.ms", String.valueOf(deliveryMs)),
+                10_000);
+        double bytesPerMs = sum(sizes) / deliveryMs;
+        assertThat(sum(sizes.subList(sizes.size() - inFlight, sizes.size() - 1)) / bytesPerMs)
+                .isLessThan(requestMs + 1_000);
+    }
+
+    private static double sum(List<Integer> sizes) {
+        return sizes.stream().mapToInt(bytes -> bytes).sum();
     }
 
     private static List<Integer> batchSizes(Map<String, String> config, int records) {
