@@ -193,9 +193,10 @@ final class BudgetedFetchTransport implements FetchTransport {
         releaseUnusedLease();
     }
 
-    /** Returns the size of a fetch. Beyond FETCH_BYTES it never waits for memory, and leaves some to other streams. */
+    /** Returns the size of a fetch. Beyond FETCH_BYTES it never waits for memory, and leaves a fifth of the pool. */
     private int grow(Lease lease, int wantedBytes) {
-        long bytes = Math.min(wantedBytes, memory.fetches().freeBytes() * 2 / 3);
+        long spareBytes = memory.fetches().freeBytes() - memory.fetches().capacityBytes() / 5;
+        long bytes = Math.min(wantedBytes, FETCH_BYTES + spareBytes);
         return bytes > lease.bytes() && lease.tryResize(bytes + RESPONSE_OVERHEAD_BYTES) ? (int) bytes : FETCH_BYTES;
     }
 
