@@ -28,6 +28,9 @@ public record InternalTopic(
     /** The maximum batch size. The records of one operation should fit in one batch. */
     public static final int BATCH_BYTES_MAX = 16 << 20;
 
+    /** Small, because the active segment is never compacted, and a new coordinator replays all of it. */
+    private static final int SEGMENT_BYTES = 2 << 20;
+
     /** Synced and retained indefinitely, whatever the cluster's defaults. */
     private static final TreePMap<String, String> DURABLE = TreePMap.singleton("cleanup.policy", "compact")
             .plus("durability", "synced")
@@ -107,7 +110,7 @@ public record InternalTopic(
 
     /** All configs to create the topic with. */
     public Map<String, String> configs() {
-        return DURABLE.plus("segment.bytes", Integer.toString(100 << 20))
+        return DURABLE.plus("segment.bytes", Integer.toString(SEGMENT_BYTES))
                 .plusAll(initialConfigs)
                 .plusAll(fixedConfigs);
     }

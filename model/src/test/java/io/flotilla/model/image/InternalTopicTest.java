@@ -41,6 +41,12 @@ class InternalTopicTest {
     }
 
     @Test
+    void compactedTopicsLeaveLittleToReplayInTheActiveSegment() {
+        assertThat(InternalTopic.OFFSETS.configs()).containsEntry("segment.bytes", "2097152");
+        assertThat(InternalTopic.TRANSACTION_STATE.configs()).containsEntry("segment.bytes", "2097152");
+    }
+
+    @Test
     void everyEntryHasValidConfigsAndIsReservedFromItsFeatureLevel() {
         for (InternalTopic topic : InternalTopic.ALL) {
             topic.configs()
