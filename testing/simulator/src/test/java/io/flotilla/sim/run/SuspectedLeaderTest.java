@@ -1,6 +1,7 @@
 package io.flotilla.sim.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.PartitionState;
@@ -23,7 +24,7 @@ class SuspectedLeaderTest {
         var noAckedLost = new NoAckedLost(cluster);
         var counts = new Counts(cluster.budget());
         List.of(noAckedLost, counts, cluster.histories()).forEach(cluster.observers()::add);
-        List<SimulatedProducer> producers = IntStream.range(100, 104)
+        List<SimulatedProducer> producers = IntStream.range(100, 112)
                 .mapToObj(host -> new SimulatedProducer(quiet.clients(cluster.observers()), host))
                 .toList();
         run(4);
@@ -47,7 +48,7 @@ class SuspectedLeaderTest {
         assertThat(counts.of(Outcome.GUARANTEED)).isPositive();
         assertThat(state().isr()).hasSize(3);
         assertThat(producers).allMatch(producer -> producer.failed() == 0 && producer.inFlight() == 0);
-        noAckedLost.healed(cluster);
+        assertThatNoException().isThrownBy(() -> noAckedLost.healed(cluster));
     }
 
     private PartitionState state() {
@@ -55,6 +56,6 @@ class SuspectedLeaderTest {
     }
 
     private void run(int seconds) {
-        quiet.run(seconds, cluster.violations()::throwFirst);
+        assertThatNoException().isThrownBy(() -> quiet.run(seconds, cluster.violations()::throwFirst));
     }
 }
