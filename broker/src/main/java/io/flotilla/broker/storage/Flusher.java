@@ -95,7 +95,7 @@ public final class Flusher {
         if (first.prefersJournal()) {
             commit(List.of(flush));
         } else if (first.isCommit()) {
-            commitSyncs.add(flush, flush.log.durableEnd() == 0);
+            commitSyncs.add(flush, flush.isBulk());
         } else {
             backgroundSyncs.add(flush, false);
         }
@@ -176,7 +176,7 @@ public final class Flusher {
             if (flush.hasRun || flush.tryJournal()) {
                 group.add(flush);
             } else {
-                commitSyncs.add(flush, flush.log.durableEnd() == 0);
+                commitSyncs.add(flush, flush.isBulk());
             }
         }
         if (!group.isEmpty()) {
@@ -219,6 +219,12 @@ public final class Flusher {
 
         LogFlush(PartitionLog log) {
             this.log = log;
+        }
+
+        /** New and emptied logs can come by the thousand, and each creates files. */
+        boolean isBulk() {
+            var offsets = log.offsets();
+            return offsets.recoveryPoint() <= offsets.logStart();
         }
 
         boolean tryJournal() {

@@ -103,7 +103,8 @@ public final class SegmentsPendingDeletion {
         });
     }
 
-    private synchronized boolean isIdle() {
+    /** Whether {@link #delete} has nothing to do, now or after a delay. */
+    public synchronized boolean isIdle() {
         return toRename.isEmpty() && toDelete.isEmpty() && offsets.get().logStart() <= checkpointedStart;
     }
 

@@ -21,11 +21,11 @@ final class SyncQueue<T> {
     /** Guarded by this. */
     private final Queue<T> waiting = new ArrayDeque<>();
 
-    /** Guarded by this: the first flushes of logs, which can come by the thousand. The two queues take turns. */
-    private final Queue<T> waitingFirst = new ArrayDeque<>();
+    /** Guarded by this: the flushes that can come by the thousand. The two queues take turns. */
+    private final Queue<T> waitingBulk = new ArrayDeque<>();
 
     /** Guarded by this. */
-    private boolean tookFirst;
+    private boolean tookBulk;
 
     /** Guarded by this: drains that are scheduled or running. At least 1 while anything waits. */
     private int running;
@@ -38,9 +38,9 @@ final class SyncQueue<T> {
         this.sync = sync;
     }
 
-    void add(T flush, boolean isFirst) {
+    void add(T flush, boolean isBulk) {
         synchronized (this) {
-            (isFirst ? waitingFirst : waiting).add(flush);
+            (isBulk ? waitingBulk : waiting).add(flush);
             if (running == threadsMax) {
                 return;
             }
@@ -58,9 +58,9 @@ final class SyncQueue<T> {
 
     private synchronized List<T> take() {
         var group = new ArrayList<T>(groupMax);
-        while (group.size() < groupMax && !(waiting.isEmpty() && waitingFirst.isEmpty())) {
-            tookFirst = !waitingFirst.isEmpty() && (waiting.isEmpty() || !tookFirst);
-            group.add((tookFirst ? waitingFirst : waiting).remove());
+        while (group.size() < groupMax && !(waiting.isEmpty() && waitingBulk.isEmpty())) {
+            tookBulk = !waitingBulk.isEmpty() && (waiting.isEmpty() || !tookBulk);
+            group.add((tookBulk ? waitingBulk : waiting).remove());
         }
         if (group.isEmpty()) {
             running--;

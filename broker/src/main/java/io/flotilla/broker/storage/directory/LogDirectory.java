@@ -6,6 +6,7 @@ import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.LogRecovery;
 import io.flotilla.broker.storage.LogStorage;
 import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.SegmentsPendingDeletion;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.model.disk.Disk;
@@ -438,8 +439,14 @@ public final class LogDirectory {
      * Frees unused segments and indexes, and rewrites corrupt indexes. Call every few seconds, off the loops. Blocks.
      */
     public void releaseUnusedResources(long nowNanos) {
-        for (var log : open.nextInSweep(space.acceptsLeaderAppends() ? SWEEP_LOGS_MAX : Integer.MAX_VALUE)) {
-            log.pendingDeletion().delete(nowNanos, !space.acceptsLeaderAppends());
+        var logs = open.nextInSweep(space.acceptsLeaderAppends() ? SWEEP_LOGS_MAX : Integer.MAX_VALUE);
+        var deletions = logs.stream()
+                .map(PartitionLog::pendingDeletion)
+                .filter(deletion -> !deletion.isIdle())
+                .toList();
+        deletions.forEach(SegmentsPendingDeletion::stage); // or each would rewrite the checkpoint
+        deletions.forEach(deletion -> deletion.delete(nowNanos, !space.acceptsLeaderAppends()));
+        for (var log : logs) {
             log.compaction().release(nowNanos);
             log.dropIdleIndexes(nowNanos);
             IndexRepair.repairKnown(log);

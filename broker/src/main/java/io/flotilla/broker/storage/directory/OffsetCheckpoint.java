@@ -178,11 +178,18 @@ public final class OffsetCheckpoint {
 
         @Override
         public void syncJournaledSegment(List<LogSegment> except) {
+            LogSegment dirty;
             synchronized (OffsetCheckpoint.this) {
-                var segment = dirtySegment();
-                if (segment != null && !except.contains(segment)) {
-                    segment.sync();
+                dirty = dirtySegment();
+                if (dirty == null || except.contains(dirty)) {
+                    return;
                 }
+                Invariant.check(dirty.retain(), "the journaled segment of %s is closed", partition);
+            }
+            try {
+                dirty.sync(); // without the lock, which every commit needs
+            } finally {
+                dirty.release();
             }
         }
 
@@ -193,18 +200,7 @@ public final class OffsetCheckpoint {
 
         @Override
         public void stageLower(LogOffsets limit) {
-            LogSegment dirty;
-            synchronized (OffsetCheckpoint.this) {
-                dirty = dirtySegment();
-                Invariant.check(dirty == null || dirty.retain(), "the journaled segment of %s is closed", partition);
-            }
-            if (dirty != null) {
-                try {
-                    dirty.sync(); // without the lock, which every commit needs
-                } finally {
-                    dirty.release();
-                }
-            }
+            syncJournaledSegment(List.of());
             synchronized (OffsetCheckpoint.this) {
                 stagedLimits.put(this, limit);
             }

@@ -115,6 +115,16 @@ class SharedCheckpointTest {
     }
 
     @Test
+    void deletionsThatTheSweepFindsFirstShareOneWrite() {
+        fill(50);
+        directory.openLogs().values().forEach(log -> log.advanceLogStart(4));
+        directory.releaseUnusedResources(0);
+
+        assertThat(checkpointWrites).isOne();
+        assertThat(afterPowerLoss(1)).extracting(PartitionLog::logStart).containsOnly(4L);
+    }
+
+    @Test
     void deletionsShareOneWrite() {
         fill(50);
         changeAll(SharedCheckpointTest::deletion);
