@@ -120,9 +120,7 @@ public final class Broker {
                 new BrokerLifecycle.Ports(
                         base.ports.control(), base.clock, base.controller, engine.replicas(), base.applied, health),
                 registration(base, logs),
-                LifecycleSettings.of(
-                        config.replication().heartbeatIntervalMs(),
-                        config.replication().sessionTimeoutMs()),
+                lifecycleSettings(config),
                 reason -> onRejected(reason, logs, onFatal, onUnregistered));
         base.incarnation.attach(lifecycle);
         this.follower = new MetadataFollower(
@@ -136,6 +134,11 @@ public final class Broker {
                 base, engine, groups, transactions, new KvStoreClient(kvRouter, base.clock), watch, rpc);
         base.applied.addListeners(change -> services.gatewayChannels.abortCallsToFenced(
                 change.before().brokers(), change.after().brokers(), config.nodeId()));
+    }
+
+    private static LifecycleSettings lifecycleSettings(NodeConfig config) {
+        return LifecycleSettings.of(
+                config.replication().heartbeatIntervalMs(), config.replication().sessionTimeoutMs());
     }
 
     /** Starts following the metadata and registers with the controller. The logs must be recovered. */

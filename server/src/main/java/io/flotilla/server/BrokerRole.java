@@ -177,7 +177,10 @@ final class BrokerRole implements AutoCloseable {
                 .mover()
                 .scheduleWithFixedDelay(
                         broker.engine.moves()::doWork, MOVE_TICK_MS, MOVE_TICK_MS, TimeUnit.MILLISECONDS);
-        long intervalMs = config.storage().logs().checkIntervalMs();
+        scheduleRetention(config.storage().logs().checkIntervalMs());
+    }
+
+    private void scheduleRetention(long intervalMs) {
         var retention = threads.single("log-retention");
         var unusedPoll = retention.scheduleWithFixedDelay(
                 broker::pollShareRetention,

@@ -144,19 +144,10 @@ final class ControllerRole implements AutoCloseable {
         ScheduledExecutorService controllerLoop = threads.single("controller");
         ScheduledExecutorService feedLoop = threads.single("metadata-feed");
         GrpcProber prober = new GrpcProber(security::openChannel);
-        ActiveController active = new ActiveController(
-                new ActiveController.Ports(
-                        controllerLoop,
-                        threads.pool("controller-planner"),
-                        clock,
-                        commands,
-                        prober,
-                        metadata,
-                        hints,
-                        UUID::randomUUID,
-                        commands::resign),
-                settings(config),
-                config.nodeId());
+        ExecutorService planner = threads.pool("controller-planner");
+        var ports = new ActiveController.Ports(
+                controllerLoop, planner, clock, commands, prober, metadata, hints, UUID::randomUUID, commands::resign);
+        ActiveController active = new ActiveController(ports, settings(config), config.nodeId());
         Supplier<Map<Integer, String>> voters = () -> hints.endpoints(voterIds(raft));
         MetadataFeed feed = new MetadataFeed(FeedConfig.DEFAULT, feedLoop, () -> activeIfReady(raft, hints), voters);
         DecisionLog decisions = new DecisionLog();
@@ -175,14 +166,13 @@ final class ControllerRole implements AutoCloseable {
         active.whenBrokerIsAhead((broker, revision) -> staleCheck.onBrokerAhead(member, metadata, broker, revision));
         logIfWaiting(config, member);
         Runnable check = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
-        timer.scheduleWithFixedDelay(
-                () -> pool.execute(check), SUPERSEDED_CHECK_MS, SUPERSEDED_CHECK_MS, TimeUnit.MILLISECONDS);
+        every(SUPERSEDED_CHECK_MS, timer, () -> pool.execute(check));
         commands.attach(member);
-        controllerLoop.scheduleWithFixedDelay(active::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+        every(TICK_MS, controllerLoop, active::tick);
         var leaderDetector = new LeaderFailureDetector(
                 clock, hints, new LocalCandidate(member, active), prober, security::openChannel);
         schedule(leaderDetector, threads);
-        feedLoop.scheduleWithFixedDelay(feed::tick, FEED_TICK_MS, FEED_TICK_MS, TimeUnit.MILLISECONDS);
+        every(FEED_TICK_MS, feedLoop, feed::tick);
         QuorumDescription description = new QuorumDescription(config.nodeId(), metadata, member::status, hints);
         var origin = new ControllerService.Origin(clock, UUID::randomUUID);
         return new ControllerRole(
@@ -195,6 +185,10 @@ final class ControllerRole implements AutoCloseable {
                         new MetadataFeedService(feed, member::isVoter),
                         new ExplanationService(decisions, member::isLeader, hints)),
                 new MetricSources(metadata, elections));
+    }
+
+    private static void every(long delayMs, ScheduledExecutorService loop, Runnable task) {
+        var unused = loop.scheduleWithFixedDelay(task, delayMs, delayMs, TimeUnit.MILLISECONDS);
     }
 
     /**

@@ -238,20 +238,7 @@ public record NodeConfig(
                         metadataDir(properties, logDirs),
                         properties.number(ServerKey.METADATA_LOG_FREE_BYTES_MIN)),
                 storage(properties, logDirs),
-                new Replication(
-                        properties.number(ServerKey.REPLICA_LAG_TIME_MAX_MS),
-                        properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS),
-                        probeTimeoutMs(properties),
-                        properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS),
-                        properties.flag(ServerKey.CONTROLLED_SHUTDOWN_ENABLE),
-                        !properties.text(ServerKey.REPLICA_SELECTOR_CLASS).isEmpty(),
-                        Math.min(
-                                properties.number(ServerKey.REPLICA_FETCH_MAX_BYTES),
-                                properties.number(ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES)),
-                        (int) Math.min(
-                                Integer.MAX_VALUE,
-                                properties.number(ServerKey.NUM_REPLICA_FETCHERS)
-                                        * properties.longNumber(ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES))),
+                replication(properties),
                 new BrokerClock.Settings(
                         properties.number(ServerKey.BROKER_CLOCK_SKEW_MAX_MS),
                         properties.number(ServerKey.BROKER_CLOCK_SETTLE_MS)),
@@ -267,6 +254,23 @@ public record NodeConfig(
                 KvConfig.of(properties),
                 settings(properties),
                 remarks(properties, roles));
+    }
+
+    private static Replication replication(ServerProperties properties) {
+        return new Replication(
+                properties.number(ServerKey.REPLICA_LAG_TIME_MAX_MS),
+                properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS),
+                probeTimeoutMs(properties),
+                properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS),
+                properties.flag(ServerKey.CONTROLLED_SHUTDOWN_ENABLE),
+                !properties.text(ServerKey.REPLICA_SELECTOR_CLASS).isEmpty(),
+                Math.min(
+                        properties.number(ServerKey.REPLICA_FETCH_MAX_BYTES),
+                        properties.number(ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES)),
+                (int) Math.min(
+                        Integer.MAX_VALUE,
+                        properties.number(ServerKey.NUM_REPLICA_FETCHERS)
+                                * properties.longNumber(ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES)));
     }
 
     private static List<Setting> settings(ServerProperties properties) {
