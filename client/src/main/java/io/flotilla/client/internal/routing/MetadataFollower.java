@@ -367,7 +367,12 @@ public final class MetadataFollower {
                 && update.brokers().changed().stream()
                         .anyMatch(broker ->
                                 broker.fenced() && !broker.endpoint().equals(source) && !isKnownAsFenced(broker.id()));
-        if (missedFencing) {
+        // Before the first snapshot, every fenced broker is unknown, and a move would start that snapshot again.
+        boolean loading = view.brokers().isEmpty()
+                && update.brokers().changed().stream()
+                        .anyMatch(
+                                broker -> !broker.fenced() && broker.endpoint().equals(previous));
+        if (missedFencing && !loading) {
             moveTo(source);
         }
     }

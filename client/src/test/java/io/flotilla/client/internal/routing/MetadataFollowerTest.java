@@ -160,6 +160,34 @@ class MetadataFollowerTest {
     }
 
     @Test
+    void slowFirstSnapshotIsAbandonedOnlyIfItsBrokerIsFenced() {
+        follower.prefer(ONE);
+        follower.follow("songs");
+        after(0);
+        suspectFor(200);
+        var down = new BrokerNode(3, new Endpoint("three", 3), "", true);
+
+        brokers.standbys
+                .get(TWO)
+                .updated(snapshotOf(new BrokerNode(1, ONE, "", false), new BrokerNode(2, TWO, "", false), down));
+        after(0);
+        assertThat(brokers.opened).containsExactly(ONE);
+
+        brokers.standbys.get(TWO).updated(fencingOfOne(6));
+        after(0);
+        assertThat(brokers.opened).containsExactly(ONE, TWO);
+    }
+
+    private static MetadataUpdate snapshotOf(BrokerNode... nodes) {
+        return new MetadataUpdate(
+                new Point("history", 5),
+                true,
+                true,
+                new MetadataUpdate.Brokers(List.of(nodes), List.of()),
+                new MetadataUpdate.Topics(List.of(), List.of()));
+    }
+
+    @Test
     void disconnectIsRepeatedOnlyForASecond() {
         follower.prefer(TWO);
         following();
