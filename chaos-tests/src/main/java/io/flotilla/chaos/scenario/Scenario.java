@@ -111,6 +111,9 @@ public enum Scenario {
 
     static final int PARTITIONS = 6;
 
+    /** Off for {@link Corruption}, whose victim must lead until a consumer has read the corrupt segment. */
+    private static final String LEADER_REBALANCE = "FLOTILLA_AUTO_LEADER_REBALANCE_ENABLE";
+
     private final String description;
 
     @SuppressWarnings("ImmutableEnumChecker") // every fault is a record of constants
@@ -154,7 +157,8 @@ public enum Scenario {
     Map<String, String> nodeEnvironment() {
         return switch (this) {
             // The scrubber could repair the segment before a read does.
-            case CORRUPT_SEGMENT -> Map.of("FLOTILLA_LOG_SCRUB_BYTES_PER_SECOND", "0");
+            case CORRUPT_SEGMENT -> Map.of("FLOTILLA_LOG_SCRUB_BYTES_PER_SECOND", "0", LEADER_REBALANCE, "false");
+            case RANDOM_MIX -> Map.of(LEADER_REBALANCE, "false");
             case CLOCK_JUMP -> ClockJump.ENVIRONMENT;
             case LOST_BROKER -> LostBroker.ENVIRONMENT;
             default -> Map.of();
