@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ConsumerGroupTest {
     private static final int PARTITIONS = 12;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    /** Shorter than the session timeout. */
+    /** Shorter than the session timeout, but long enough for probes to fence the broker. */
     private static final Duration SHORT_PAUSE = Duration.ofMillis(1_500);
 
     private static final Clock CLOCK = new SystemClock();
@@ -199,6 +199,7 @@ class ConsumerGroupTest {
             long frozenAtNanos = CLOCK.nanos();
             Await.until("the pause is over", TIMEOUT, () -> CLOCK.nanos() - frozenAtNanos > SHORT_PAUSE.toNanos());
             coordinator.thaw();
+            CLUSTER.awaitFullIsr();
 
             produce("pauses", 120);
             Await.until(

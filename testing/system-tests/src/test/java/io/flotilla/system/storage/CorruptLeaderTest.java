@@ -184,8 +184,8 @@ class CorruptLeaderTest {
         node.start();
 
         CLUSTER.awaitReady(3);
-        files.forEach(file -> assertThat(node.output()).contains(file + " does not match its checksum"));
-        assertThat(node.output()).contains("leader-election --election-type unclean");
+        files.forEach(file -> node.awaitOutput(file + " does not match its checksum"));
+        node.awaitOutput("leader-election --election-type unclean");
         assertThat(CLUSTER.partition("single", 0).leader()).isNegative();
         CLUSTER.admin().electLeaders(ElectionKind.UNCLEAN, List.of(new TopicPartition("single", 0)));
         CLUSTER.awaitFullIsr();

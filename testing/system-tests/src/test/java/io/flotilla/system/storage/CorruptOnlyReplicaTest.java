@@ -65,7 +65,7 @@ class CorruptOnlyReplicaTest {
             byte[] stored = Files.readAllBytes(segment);
             awaitNoLeader();
             assertThat(segment.resolveSibling("damage")).exists();
-            assertThat(node.output()).contains("is corrupt from offset ", "otherwise nothing is deleted");
+            node.awaitOutput("is corrupt from offset ", "otherwise nothing is deleted");
             long corruptFrom = corruptFrom(segment);
             assertReadBelow(corruptFrom);
             assertNotWritten(corruptFrom, segment);

@@ -47,7 +47,7 @@ class DivergentReplicaTest {
             load.awaitMore(200);
             load.verify().assertIntact();
             assertThat(CLUSTER.awaitLeader("follower", 0).leaderEpoch()).isEqualTo(before.leaderEpoch());
-            assertThat(CLUSTER.node(divergent).output()).contains("a majority of the replicas holds other records");
+            CLUSTER.node(divergent).awaitOutput("a majority of the replicas holds other records");
             assertThat(scrub(divergent).damagedLogs()).isEqualTo(damaged + 1);
             assertThat(scrub(before.leader()).differentLogs()).isPositive();
         }
@@ -84,7 +84,7 @@ class DivergentReplicaTest {
                 "two passes have found the difference",
                 TIMEOUT,
                 () -> scrub(before.leader()).differentLogs() >= different + 2);
-        assertThat(CLUSTER.node(before.leader()).output()).contains("no majority of the 2 replicas agrees");
+        CLUSTER.node(before.leader()).awaitOutput("no majority of the 2 replicas agrees");
         for (int replica : before.replicas()) {
             assertThat(Segments.folders(CLUSTER.node(replica), "pair-0")).hasSize(1);
         }

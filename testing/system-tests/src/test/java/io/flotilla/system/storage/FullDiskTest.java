@@ -102,7 +102,10 @@ class FullDiskTest {
             int refusing = CLUSTER.node(1).output().length();
             DISK.resize(3 * DISK_MIB);
             load.awaitMore(500);
-            assertThat(CLUSTER.node(1).output().substring(refusing)).contains(RESUMED);
+            Await.until(
+                    "the node logs that writes resume",
+                    TIMEOUT,
+                    () -> CLUSTER.node(1).output().indexOf(RESUMED, refusing) >= 0);
             load.verify().assertIntact();
         }
     }

@@ -1,5 +1,6 @@
 package io.flotilla.system.support;
 
+import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ForkedNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -18,6 +19,7 @@ import java.util.stream.Stream;
 /** A node run from the packaged distribution, with the signals and probes that the process tests need. */
 public final class NodeProcess extends ForkedNode {
     private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration OUTPUT_TIMEOUT = Duration.ofSeconds(30);
 
     /** Additional JVM options for all nodes, for example those of scripts/flotilla in a measurement. */
     private static final String JVM_OPTIONS = System.getProperty("flotilla.process.jvm", "");
@@ -137,6 +139,13 @@ public final class NodeProcess extends ForkedNode {
             return new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Waits until the output contains each text: a running node writes its log asynchronously. */
+    public void awaitOutput(String... texts) {
+        for (String text : texts) {
+            Await.until("the node logs '" + text + "'", OUTPUT_TIMEOUT, () -> output().contains(text));
         }
     }
 
