@@ -42,11 +42,7 @@ final class SoakChecker {
         }
     }
 
-    record Leader(int node, long epoch, boolean preferred) {
-        Leader(int node, long epoch) {
-            this(node, epoch, false);
-        }
-    }
+    record Leader(int node, long epoch) {}
 
     SoakChecker(PrintWriter out) {
         this.out = out;
@@ -80,11 +76,7 @@ final class SoakChecker {
     synchronized void onLeaders(Map<String, Leader> current) {
         current.forEach((name, leader) -> {
             Leader before = leaders.getOrDefault(name, leader);
-            boolean returnedAfterFault = faultEndNanos.isPresent()
-                    && !before.preferred()
-                    && leader.preferred()
-                    && leader.epoch() == before.epoch() + 1;
-            if ((before.node() != leader.node() || before.epoch() != leader.epoch()) && !returnedAfterFault) {
+            if (!before.equals(leader)) {
                 report(Kind.LEADER_CHANGE, name + " went from " + before + " to " + leader + " without a fault");
             }
         });

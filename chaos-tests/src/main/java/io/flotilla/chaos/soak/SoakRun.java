@@ -9,6 +9,7 @@ import io.flotilla.chaos.runbook.Runbooks;
 import io.flotilla.chaos.soak.SoakChecker.Kind;
 import io.flotilla.chaos.soak.SoakChecker.Leader;
 import io.flotilla.client.Admin;
+import io.flotilla.client.ElectionKind;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.QuorumDescription;
 import io.flotilla.client.TopicDescription;
@@ -140,6 +141,7 @@ public final class SoakRun {
             checker.onFirstState(sessions.firstState());
             checker.beginFault();
             replaceNodes(deployment, operator, sessions);
+            deployment.await("the preferred leaders have returned", () -> deployment.admin(SoakRun::electPreferred));
             checker.endFault(clock.nanos());
             checker.onLeaders(deployment.admin(SoakRun::leaders));
             Map<String, Integer> before = churn.completed();
@@ -213,6 +215,15 @@ public final class SoakRun {
         sessions.connectTo(deployment.nodes());
     }
 
+    /** Returns whether they all lead. The controller would otherwise elect them after the fault has ended. */
+    private static boolean electPreferred(Admin admin) {
+        admin.electLeadersOfAll(ElectionKind.PREFERRED);
+        return admin.describeTopics().values().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .allMatch(
+                        partition -> partition.leader() == partition.replicas().get(0));
+    }
+
     private static Map<String, Leader> leaders(Admin admin) {
         Map<String, Leader> leaders = new TreeMap<>();
         QuorumDescription quorum = admin.describeQuorum();
@@ -221,10 +232,7 @@ public final class SoakRun {
             topic.partitions()
                     .forEach(partition -> leaders.put(
                             topic.name() + "-" + partition.partition() + " (" + topic.id() + ")",
-                            new Leader(
-                                    partition.leader(),
-                                    partition.leaderEpoch(),
-                                    partition.leader() == partition.replicas().get(0))));
+                            new Leader(partition.leader(), partition.leaderEpoch())));
         }
         return leaders;
     }

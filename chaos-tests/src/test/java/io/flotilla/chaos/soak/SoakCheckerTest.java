@@ -103,16 +103,6 @@ class SoakCheckerTest {
     }
 
     @Test
-    void aPreferredLeaderMayReturnAfterAFault() {
-        checker.endFault(0);
-        checker.onLeaders(Map.of("a-0", new Leader(1, 0)));
-        checker.onLeaders(Map.of("a-0", new Leader(2, 1, true)));
-        assertThat(checker.anomalies()).isEmpty();
-        checker.onLeaders(Map.of("a-0", new Leader(2, 2, true)));
-        assertThat(checker.anomalies()).containsOnlyKeys(Kind.LEADER_CHANGE);
-    }
-
-    @Test
     void aFaultExcusesWhatOverlapsIt() {
         checker.onLeaders(Map.of("a-0", new Leader(1, 0)));
         checker.beginFault();
