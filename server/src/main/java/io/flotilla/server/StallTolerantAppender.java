@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> {
     static final int QUEUED_LINES_MAX = 10_000;
+    /** Further room in the queue for audit records and the reason of a halt. */
+    private static final int RESERVED_LINES = 1_000;
+
     private static final long WAIT_MS = 250;
     private static final long FATAL_WAIT_MS = 5_000;
 
@@ -32,7 +35,7 @@ public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> 
             1,
             0,
             TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(QUEUED_LINES_MAX),
+            new LinkedBlockingQueue<>(QUEUED_LINES_MAX + RESERVED_LINES),
             task -> {
                 Thread thread = new Thread(task, "log-writer");
                 thread.setDaemon(true);
@@ -68,12 +71,15 @@ public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> 
     @Override
     protected void subAppend(ILoggingEvent event) {
         byte[] line = getEncoder().encode(event);
+        boolean audit = AuditLog.LOGGER.equals(event.getLoggerName());
         if (event.getMarkerList() != null && event.getMarkerList().contains(FatalFaultHandler.FATAL)) {
             writeAndWait(line, FATAL_WAIT_MS);
-        } else if (!stalled && AuditLog.LOGGER.equals(event.getLoggerName())) {
+        } else if (audit && !stalled) {
             writeAndWait(line, WAIT_MS);
-        } else {
+        } else if (audit || writer.getQueue().size() < QUEUED_LINES_MAX) {
             writer.execute(() -> write(line));
+        } else {
+            dropped.incrementAndGet();
         }
     }
 
@@ -83,10 +89,19 @@ public final class StallTolerantAppender extends ConsoleAppender<ILoggingEvent> 
             context.getLoggerList()
                     .forEach(logger -> logger.iteratorForAppenders().forEachRemaining(each -> {
                         if (each instanceof StallTolerantAppender appender) {
-                            appender.writeAndWait(new byte[0], FATAL_WAIT_MS);
+                            appender.flush();
                         }
                     }));
         }
+    }
+
+    private void flush() {
+        for (var filter : getCopyOfAttachedFiltersList()) {
+            if (filter instanceof RepeatedLineFilter repeated) {
+                repeated.endInterval();
+            }
+        }
+        writeAndWait(new byte[0], FATAL_WAIT_MS);
     }
 
     private void writeAndWait(byte[] line, long waitMs) {

@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
@@ -10,6 +11,7 @@ import io.flotilla.broker.request.security.AuditLog;
 import java.io.ByteArrayOutputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -70,10 +72,16 @@ class StallTolerantAppenderTest {
             event.setMessage("line " + i + ";");
             appender.doAppend(event);
         }
+        for (String message : List.of("awaited audit record", "later audit record")) {
+            LoggingEvent event = new LoggingEvent();
+            event.setLoggerName(AuditLog.LOGGER);
+            event.setMessage(message);
+            appender.doAppend(event);
+        }
         thaw.complete(true);
 
         assertThat(output.join())
-                .containsSubsequence("line 0;", "line 9000;", "Dropped")
+                .containsSubsequence("line 0;", "line 9000;", "awaited audit", "later audit", "Dropped")
                 .doesNotContain("line 11000;");
     }
 
@@ -102,6 +110,9 @@ class StallTolerantAppenderTest {
         root.addAppender(appender);
         try {
             root.error("This line stalls the output");
+            for (int i = 0; i < 2 * StallTolerantAppender.QUEUED_LINES_MAX; i++) {
+                appender.doAppend(new LoggingEvent());
+            }
             failing.start();
             while (failing.isAlive() && failing.getState() != Thread.State.TIMED_WAITING) {
                 Thread.onSpinWait();
@@ -112,5 +123,30 @@ class StallTolerantAppenderTest {
         } finally {
             root.detachAppender(appender);
         }
+    }
+
+    @Test
+    void suppressedLinesAreCountedBeforeTheProcessExits() {
+        var log = (Logger) LoggerFactory.getLogger("exiting");
+        var filter = new RepeatedLineFilter();
+        filter.setContext(log.getLoggerContext());
+        var output = new ByteArrayOutputStream();
+        var appender = new StallTolerantAppender();
+        appender.setContext(log.getLoggerContext());
+        appender.setEncoder(new EchoEncoder<>());
+        appender.addFilter(filter);
+        appender.start();
+        appender.setOutputStream(output);
+        log.setLevel(Level.INFO);
+        log.setAdditive(false);
+        log.addAppender(appender);
+        for (int i = 0; i < RepeatedLineFilter.INFO_LINES_MAX + 7; i++) {
+            log.info("Closed {}", i);
+        }
+
+        StallTolerantAppender.flushAll();
+        log.detachAppender(appender);
+
+        assertThat(output.toString(StandardCharsets.UTF_8)).contains("Suppressed 7 more lines");
     }
 }
