@@ -76,6 +76,10 @@ public final class PartitionLog {
                 new SegmentsPendingDeletion(storage, logStart, this::offsets, () -> config.retention(), this::view);
         this.compaction = new CompactionState(this, storage, indexFiles, () -> config);
         producers.attach();
+        if (corruption() == null && rollIfEmptiedBy(logStart)) { // a crash came before the new segment's file
+            view = newView();
+            removeSegmentsBelowStart();
+        }
     }
 
     private void setProducers(ProducerState next) {
@@ -576,16 +580,23 @@ public final class PartitionLog {
             return;
         }
         storage.health().runOrFail(() -> {
-            if (offset == logEnd && segments.active().sizeBytes() > 0) {
-                indexFiles.onRoll(segments.active(), epochs, producers);
-                segments.rollDeferred(logEnd); // so that the active segment can be deleted too
-            }
+            rollIfEmptiedBy(offset);
             logStart = offset;
             epochs.truncateFromStart(offset, logEnd);
             view = newView();
             removeSegmentsBelowStart();
             return offset;
         });
+    }
+
+    /** Rolls if the active segment has only records below this start, so that it can be deleted too. No I/O. */
+    private boolean rollIfEmptiedBy(long start) {
+        boolean emptied = start == logEnd && segments.active().sizeBytes() > 0;
+        if (emptied) {
+            indexFiles.onRoll(segments.active(), epochs, producers);
+            segments.rollDeferred(logEnd);
+        }
+        return emptied;
     }
 
     /**

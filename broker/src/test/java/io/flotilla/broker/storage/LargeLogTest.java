@@ -128,4 +128,18 @@ class LargeLogTest {
         world.sync();
         assertThat(world.disk.list("p")).contains(LogFileNames.name(3, LogFileNames.SEGMENT));
     }
+
+    @Test
+    void deletedRecordsLeaveTheDiskAfterAKillBeforeTheNewSegmentFile() {
+        appendAndStop(3, 0);
+        world.log.advanceLogStart(3);
+        world.checkpoint();
+
+        reopen().pendingDeletion().delete(0, true);
+
+        assertThat(world.log.logStart()).isEqualTo(3);
+        assertThat(world.disk.list("p"))
+                .filteredOn(name -> name.contains(LogFileNames.SEGMENT))
+                .containsExactly(LogFileNames.name(3, LogFileNames.SEGMENT));
+    }
 }
