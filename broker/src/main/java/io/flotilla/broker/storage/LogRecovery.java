@@ -88,7 +88,7 @@ public final class LogRecovery {
         long end = segments.get(segments.size() - 1).nextOffset();
         if (corruption == null) {
             syncTail();
-            long sure = Math.min(end, checkpointed.recoveryPoint());
+            long sure = Math.min(end, trustedEnd());
             if (indexFilesEnd > sure) { // a crash may have interrupted their deletion
                 IndexFiles.deleteAbove(storage, sure);
                 bytesRead = Math.max(bytesRead, storage.config().indexFilesThresholdBytes()); // rewrite them later
@@ -105,6 +105,16 @@ public final class LogRecovery {
                 offsets);
     }
 
+    /**
+     * Snapshots up to this offset are valid. A full truncation deletes all earlier ones before it creates its segment,
+     * so its own counts even if the crash came before its checkpoint.
+     */
+    private long trustedEnd() {
+        long first = segments.get(0).baseOffset();
+        boolean restarted = first > checkpointed.logStart() && checkpointed.recoveryPoint() <= checkpointed.logStart();
+        return restarted ? first : checkpointed.recoveryPoint();
+    }
+
     /** Records the fsynced tail and returns the durable end, which does not advance on a full disk. */
     private long checkpointEnd(long logStart, long end) {
         boolean counts = corruption != null || storage.checkpoint().recordSync(() -> end);
@@ -119,7 +129,7 @@ public final class LogRecovery {
         if (corruption != null || logStart <= checkpointed.logStart()) {
             return checkpointed;
         }
-        var now = new LogOffsets(logStart, checkpointed.recoveryPoint(), checkpointed.highWatermark());
+        var now = new LogOffsets(logStart, trustedEnd(), checkpointed.highWatermark());
         storage.checkpoint().replace(() -> now);
         return now;
     }
@@ -177,8 +187,7 @@ public final class LogRecovery {
         long start = startingPoint();
         if (start == first && first > 0 && producers.size() == 0) {
             // Only a snapshot has the producers of deleted batches. At the first offset it needs no epoch checkpoint.
-            var snapshot =
-                    ProducerStateLoader.newestSnapshot(storage, files, Math.min(first, checkpointed.recoveryPoint()));
+            var snapshot = ProducerStateLoader.newestSnapshot(storage, files, Math.min(first, trustedEnd()));
             if (snapshot != null && snapshot.offset() == first) {
                 producers = snapshot.producers();
             }

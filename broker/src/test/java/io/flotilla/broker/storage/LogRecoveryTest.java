@@ -263,4 +263,19 @@ class LogRecoveryTest {
         world.open();
         assertThat(world.disk.list("p")).containsExactly(LogFileNames.name(0, LogFileNames.SEGMENT));
     }
+
+    @Test
+    void adoptedProducersSurviveACrashBeforeAFullTruncationIsCheckpointed() {
+        var leader = new LogOnDisk(LogOnDisk.SMALL);
+        leader.append(0, Batches.from(7, 0, 0, 5));
+        var follower = new LogOnDisk(LogOnDisk.SMALL);
+        var steps = follower.log.fullTruncationSteps(5, leader.log.producers().encode());
+        steps.subList(0, steps.size() - 1).forEach(Runnable::run);
+
+        for (int crash = 0; crash < 2; crash++) {
+            var recovered = follower.crash(new Random(crash));
+            assertThat(recovered.logStart()).isEqualTo(5);
+            assertThat(recovered.producers().entry(7)).isNotNull();
+        }
+    }
 }
