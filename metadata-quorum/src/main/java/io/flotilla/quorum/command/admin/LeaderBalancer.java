@@ -39,6 +39,9 @@ public final class LeaderBalancer {
     /** How long a broker must be healthy and imbalanced. One that shuts down resigns while it still looks healthy. */
     private static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+    /** Partitions that a pass has left behind, such as those out of sync, wait this long; it doubles up to the hold. */
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(4);
+
     private static final int HOLD_DOUBLINGS_MAX = 4;
 
     /** A failure within this time of an election counts as flapping. */
@@ -69,8 +72,11 @@ public final class LeaderBalancer {
         /** Consecutive failures that followed an election closely. */
         private int flaps;
 
+        /** The wait for the next pass; 0 before the first one. */
+        private long retryNanos;
+
         long holdNanos() {
-            return HOLD_NANOS << Math.min(HOLD_DOUBLINGS_MAX, Math.max(0, flaps - 1));
+            return retryNanos > 0 ? retryNanos : HOLD_NANOS << Math.min(HOLD_DOUBLINGS_MAX, Math.max(0, flaps - 1));
         }
     }
 
@@ -132,6 +138,7 @@ public final class LeaderBalancer {
         }
         if (failed || !candidate.healthy || !candidate.imbalanced) {
             candidate.heldSinceNanos = nowNanos;
+            candidate.retryNanos = 0;
         }
         candidate.epoch = broker.epoch();
         candidate.healthy = healthy;
@@ -145,6 +152,7 @@ public final class LeaderBalancer {
             boolean held = intervalNanos == 0 && nowNanos - candidate.heldSinceNanos < candidate.holdNanos();
             if (candidate.healthy && candidate.imbalanced && !held) {
                 candidate.heldSinceNanos = nowNanos;
+                candidate.retryNanos = Math.min(HOLD_NANOS, Math.max(RETRY_NANOS, 2 * candidate.retryNanos));
                 due.put(id, candidate);
             }
         });

@@ -59,7 +59,7 @@ class LeaderBalancerTest {
         rejoin();
 
         assertThat(displaced()).isEqualTo(5);
-        assertThat(secondsUntilElection()).isEqualTo(30);
+        assertThat(secondsUntilElection()).isEqualTo(4);
     }
 
     @Test
