@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/** Sends responses that are already serialized. */
+/** Sends serialized responses. Not an OutgoingMarshaller, whose responses ClientTransport sends in chunks. */
 final class SerializedResponses implements MethodDescriptor.Marshaller<ByteString> {
     private SerializedResponses() {}
 
