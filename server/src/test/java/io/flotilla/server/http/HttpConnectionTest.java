@@ -217,7 +217,11 @@ class HttpConnectionTest {
         Exchange stream = streams.take();
         stream.send(ByteString.copyFrom(new byte[20 << 20]));
         assertThat(socket.getInputStream().read()).isEqualTo('H');
-        budget.evictStalled();
+        // A check evicts nothing before the event loop starts on the content, or while the socket still accepts it.
+        Awaitility.await().pollDelay(Duration.ZERO).forever().until(() -> {
+            budget.evictStalled();
+            return budget.evictions() > 0;
+        });
         stream.awaitFinished();
         assertThat(budget.evictions()).isOne();
     }
