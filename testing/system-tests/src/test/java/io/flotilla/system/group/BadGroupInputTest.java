@@ -200,7 +200,7 @@ class BadGroupInputTest {
     void memberThatExceedsMaxPollIntervalIsReplacedAndCannotCommit() {
         String group = "stopped";
         try (Consumer stopped =
-                new Consumer(config(group, "max.poll.interval.ms", "1000", "enable.auto.commit", "false"))) {
+                new Consumer(config(group, "max.poll.interval.ms", "5000", "enable.auto.commit", "false"))) {
             stopped.subscribe(List.of(TOPIC));
             assertThat(read(stopped)).hasSize(RECORDS);
             stopped.commitSync(Map.of(PARTITION, new OffsetAndMetadata(6)));

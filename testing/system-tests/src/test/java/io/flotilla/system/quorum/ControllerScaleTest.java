@@ -108,6 +108,8 @@ class ControllerScaleTest {
         Map<String, String> properties = layout.properties(1, home, false);
         properties.put("max.broker.partitions", Integer.toString(PARTITIONS));
         properties.put("leader.imbalance.check.interval.seconds", "1");
+        // A JVM pause of two timeouts deposes even a sole voter, and simulated brokers do not reconnect.
+        properties.put("controller.quorum.election.timeout.ms", "30000");
         NodeConfig config = NodeConfig.of("test", ServerProperties.of("test", properties, Map.of()));
         clusterId = config.clusterId();
         long empty = liveHeap();
@@ -342,15 +344,16 @@ class ControllerScaleTest {
                 name, (CLOCK.nanos() - startNanos) / 1_000_000, heartbeatNanosMax.get() / 1_000_000);
     }
 
-    /** Measures a broker's share on a copy of its image. Call it last: full collections can depose the controller. */
+    /** Measures a broker's share on a copy of its image. */
     private void printHeap(long empty) {
         long total = liveHeap();
         List<MetadataRecord> records = new ArrayList<>();
-        Snapshot.records(image(), record -> records.add(MetadataRecords.ofMessage(MetadataRecords.toMessage(record))));
+        MetadataImage image = image();
+        Snapshot.records(image, record -> records.add(MetadataRecords.ofMessage(MetadataRecords.toMessage(record))));
         MetadataImage copy = Replay.all(MetadataImage.EMPTY, records);
         records.clear();
         long broker = liveHeap() - total;
-        assertThat(copy.topics().loads()).isEqualTo(loads());
+        assertThat(copy.topics().loads()).isEqualTo(image.topics().loads());
         System.out.printf(
                 "controller scale: heap per partition: controller %d B, broker %d B%n",
                 (total - empty - broker) / PARTITIONS, broker / PARTITIONS);

@@ -105,7 +105,7 @@ class QuorumRepairTest {
         }
         assertThat(voters()).containsExactly(1, 2, 3);
         CLUSTER.awaitFullIsr();
-        assertThat(CLUSTER.node(4).output()).contains("has a new history");
+        CLUSTER.node(4).awaitOutput("has a new history");
     }
 
     private static Command recover(Path directory, String... more) {

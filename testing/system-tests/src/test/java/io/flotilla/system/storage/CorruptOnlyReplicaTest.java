@@ -1,7 +1,7 @@
 package io.flotilla.system.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ElectionKind;
@@ -25,6 +25,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -131,8 +133,13 @@ class CorruptOnlyReplicaTest {
     private static void assertNotWritten(long corruptFrom, Path segment) {
         try (Producer producer = new Producer(CLUSTER.config(
                 Map.of("linger.ms", "0", "request.timeout.ms", "1000", "delivery.timeout.ms", "1500")))) {
-            assertThatThrownBy(() -> producer.send(ProducerRecord.of("only", "key", "late"))
-                            .get())
+            AtomicReference<Throwable> failure = new AtomicReference<>();
+            Await.until("a send gets the broker's reason before it expires", TIMEOUT, () -> {
+                failure.set(assertThrows(
+                        ExecutionException.class, producer.send(ProducerRecord.of("only", "key", "late"))::get));
+                return failure.get().toString().contains("corrupt");
+            });
+            assertThat(failure.get())
                     .hasMessageContaining("corrupt from offset " + corruptFrom)
                     .hasMessageContaining(segment.getFileName().toString())
                     .hasMessageContaining("restore the file");

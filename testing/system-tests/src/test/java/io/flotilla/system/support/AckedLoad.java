@@ -65,6 +65,7 @@ public final class AckedLoad implements AutoCloseable {
 
     private volatile int sent;
     private volatile int valueChars = 1;
+    private volatile int sentAtFormerLength;
     private volatile int burst = 20;
     private volatile LongSupplier consumed = () -> Long.MAX_VALUE;
     private volatile boolean ending;
@@ -127,6 +128,7 @@ public final class AckedLoad implements AutoCloseable {
     /** Pads later values with leading zeros to this length. */
     public AckedLoad valuesOf(int chars) {
         valueChars = chars;
+        sentAtFormerLength = sent;
         return this;
     }
 
@@ -155,9 +157,9 @@ public final class AckedLoad implements AutoCloseable {
         return List.copyOf(failures);
     }
 
-    /** Waits for this many more acknowledgements, and fails only if they stall. */
+    /** Waits for this many more acknowledgements of values of the current length, and fails only if they stall. */
     public void awaitMore(int records) {
-        int wanted = acked() + records;
+        int wanted = Math.max(acked(), sentAtFormerLength) + records;
         while (acked() < wanted) {
             int next = Math.min(wanted, acked() + PROGRESS_RECORDS);
             Await.untilNoneMissing(

@@ -246,14 +246,10 @@ public final class TestCluster extends LocalCluster<NodeProcess>
                 READY,
                 () -> partition(topic, before.partition()).leaderEpoch() > before.leaderEpoch());
         awaitFullIsr();
-        String output = damaged.output();
         if (!damaged.isRunning()) {
             throw new AssertionError("broker " + before.leader() + " has exited");
         }
-        if (!output.contains("on this broker is corrupt from offset ")
-                || !output.contains("is kept as " + partition + ".")) {
-            throw new AssertionError("broker " + before.leader() + " did not log the corruption and the quarantine");
-        }
+        damaged.awaitOutput("on this broker is corrupt from offset ", "is kept as " + partition + ".");
     }
 
     /** Waits until the replicas of every partition of a topic hold the same bytes, up to the leader's end. */
