@@ -16,6 +16,7 @@ import io.flotilla.client.internal.rpc.TransportWiring;
 import io.flotilla.client.internal.transaction.TransactionManager;
 import io.flotilla.client.internal.transaction.TransactionSettings;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
@@ -33,9 +34,13 @@ final class ClientEngine {
 
     /** @param name the thread name */
     ClientEngine(String name, ClientConfig config, ClientLoop.Body body) {
+        this(name, config, ClientWiring.clock(), body);
+    }
+
+    ClientEngine(String name, ClientConfig config, Clock clock, ClientLoop.Body body) {
         this.config = config;
         this.network = ClientWiring.transport(config);
-        this.loop = ClientWiring.loop(name, body);
+        this.loop = ClientWiring.loop(name, clock, body);
     }
 
     ClientLoop loop() {

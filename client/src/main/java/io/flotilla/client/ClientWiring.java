@@ -44,8 +44,8 @@ final class ClientWiring {
         };
     }
 
-    static ClientLoop loop(String name, ClientLoop.Body body) {
-        return new ClientLoop(threads(name), clock(), body);
+    static ClientLoop loop(String name, Clock clock, ClientLoop.Body body) {
+        return new ClientLoop(threads(name), clock, body);
     }
 
     static TransportWiring transport(ClientConfig config) {

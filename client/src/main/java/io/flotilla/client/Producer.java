@@ -77,11 +77,15 @@ public final class Producer implements AutoCloseable {
      * Creates a producer with plugin instances that replace {@code partitioner.class} and {@code interceptor.classes}.
      */
     public Producer(ProducerConfig config, ProducerPlugins plugins) {
+        this(config, plugins, ClientWiring.clock());
+    }
+
+    Producer(ProducerConfig config, ProducerPlugins plugins, Clock clock) {
         this.config = config;
         this.plugins = plugins;
         this.interceptors = new InterceptorChain(plugins.interceptors());
-        this.clock = ClientWiring.clock();
-        this.engine = new ClientEngine("flotilla-producer", config.client(), new Body());
+        this.clock = clock;
+        this.engine = new ClientEngine("flotilla-producer", config.client(), clock, new Body());
         this.loop = engine.loop();
         var batching = config.settings().batching();
         this.inbox = new Inbox(batching.bufferBytes(), Math.max(1, batching.batchBytes()), loop::wake);

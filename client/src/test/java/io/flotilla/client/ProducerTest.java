@@ -11,6 +11,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.Record;
 import io.flotilla.proto.v1.RecordBatch;
 import java.nio.ByteBuffer;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -35,6 +37,26 @@ class ProducerTest {
     private static final String TOPIC = "songs";
 
     private final FakeCluster cluster = new FakeCluster(3).topic(TOPIC, 1);
+    private final SlowClock clock = new SlowClock();
+
+    /** Runs so slowly that a backoff of 1 ms ends, but a timeout expires only when the test skips to it. */
+    private static final class SlowClock implements Clock {
+        private final AtomicLong skippedMs = new AtomicLong();
+
+        void skip(long ms) {
+            skippedMs.addAndGet(ms);
+        }
+
+        @Override
+        public long nanos() {
+            return System.nanoTime() / 200 + TimeUnit.MILLISECONDS.toNanos(skippedMs.get());
+        }
+
+        @Override
+        public long wallMs() {
+            return System.currentTimeMillis();
+        }
+    }
 
     @AfterEach
     void stop() {
@@ -42,12 +64,26 @@ class ProducerTest {
     }
 
     private Producer producer(String... settings) {
+        return new Producer(config(settings));
+    }
+
+    private Producer producerOnSlowClock(String... settings) {
+        Map<String, String> config = config(settings);
+        config.putAll(Map.of("linger.ms", "0", "retry.backoff.ms", "1", "reconnect.backoff.ms", "1"));
+        return new Producer(ProducerConfig.of(config), ProducerPlugins.none(), clock);
+    }
+
+    private void awaitPendingFaults(int atMost) {
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> cluster.pendingFaults(TOPIC, 0) <= atMost);
+    }
+
+    private Map<String, String> config(String... settings) {
         Map<String, String> config = new HashMap<>();
         config.put(ClientConfig.BOOTSTRAP_SERVERS, cluster.bootstrap());
         for (int i = 0; i < settings.length; i += 2) {
             config.put(settings[i], settings[i + 1]);
         }
-        return new Producer(config);
+        return config;
     }
 
     private static List<String> numbered(int count) {
@@ -112,7 +148,7 @@ class ProducerTest {
     @Test
     void everyCodecCompressesTheBatch() throws Exception {
         for (String codec : List.of("gzip", "snappy", "lz4", "zstd")) {
-            try (Producer producer = producer("compression.type", codec, "linger.ms", "1000")) {
+            try (Producer producer = producer("compression.type", codec, "linger.ms", "60000")) {
                 sendEach(producer, numbered(200));
                 producer.flush();
             }
@@ -226,9 +262,11 @@ class ProducerTest {
         Fault[] rejections = new Fault[1_000];
         java.util.Arrays.fill(rejections, new Fault.Reject(ErrorCode.NOT_ENOUGH_REPLICAS));
         cluster.fault(TOPIC, 0, rejections);
-        try (Producer producer =
-                producer("linger.ms", "0", "delivery.timeout.ms", "300", "request.timeout.ms", "200")) {
-            FlotillaError error = failure(producer.send(ProducerRecord.of(TOPIC, null, "late")));
+        try (Producer producer = producerOnSlowClock("delivery.timeout.ms", "300", "request.timeout.ms", "200")) {
+            var sent = producer.send(ProducerRecord.of(TOPIC, null, "late"));
+            awaitPendingFaults(rejections.length - 2); // the retry shows that the first rejection has arrived
+            clock.skip(300);
+            FlotillaError error = failure(sent);
             assertThat(error.code()).isEqualTo(ErrorCode.REQUEST_TIMED_OUT);
             assertThat(error.message()).contains("delivery.timeout.ms 300").contains("NOT_ENOUGH_REPLICAS");
         }
@@ -237,18 +275,21 @@ class ProducerTest {
     @Test
     void recordWithoutResponseHasUnknownOutcome() {
         cluster.fault(TOPIC, 0, new Fault.Swallow());
-        try (Producer producer =
-                producer("linger.ms", "0", "delivery.timeout.ms", "300", "request.timeout.ms", "200")) {
-            assertThat(failure(producer.send(ProducerRecord.of(TOPIC, null, "x")))
-                            .outcome())
-                    .isEqualTo(Outcome.UNKNOWN);
+        try (Producer producer = producerOnSlowClock("delivery.timeout.ms", "300", "request.timeout.ms", "200")) {
+            var sent = producer.send(ProducerRecord.of(TOPIC, null, "x"));
+            awaitPendingFaults(0);
+            clock.skip(300);
+            assertThat(failure(sent).outcome()).isEqualTo(Outcome.UNKNOWN);
         }
     }
 
     @Test
-    void unknownTopicFailsWithItsName() {
-        try (Producer producer = producer("max.block.ms", "200")) {
-            FlotillaError error = failure(producer.send(ProducerRecord.of("nowhere", null, "x")));
+    void unknownTopicFailsWithItsName() throws Exception {
+        try (Producer producer = producerOnSlowClock("max.block.ms", "200")) {
+            var sent = producer.send(ProducerRecord.of("nowhere", null, "x"));
+            awaitMetadata(producer);
+            clock.skip(200);
+            FlotillaError error = failure(sent);
             assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
             assertThat(error.outcome()).isEqualTo(Outcome.NOT_APPLIED);
             assertThat(error.message()).contains("nowhere");
@@ -257,7 +298,7 @@ class ProducerTest {
 
     @Test
     void waitingRecordIsSentOnceItsTopicIsCreated() throws Exception {
-        try (Producer producer = producer("linger.ms", "0")) {
+        try (Producer producer = producerOnSlowClock()) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "so the watch is open")));
             var waiting = producer.send(ProducerRecord.of("new", null, "x"));
             cluster.topic("new", 1);
@@ -266,10 +307,12 @@ class ProducerTest {
     }
 
     @Test
-    void unknownPartitionFailsWithValidRange() {
-        try (Producer producer = producer("max.block.ms", "200")) {
-            FlotillaError error =
-                    failure(producer.send(new ProducerRecord(TOPIC, 7, null, null, new byte[1], List.of())));
+    void unknownPartitionFailsWithValidRange() throws Exception {
+        try (Producer producer = producerOnSlowClock("max.block.ms", "200")) {
+            var sent = producer.send(new ProducerRecord(TOPIC, 7, null, null, new byte[1], List.of()));
+            awaitMetadata(producer);
+            clock.skip(200);
+            FlotillaError error = failure(sent);
             assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
             assertThat(error.message()).contains("partition 7").contains("0 to 0");
         }
@@ -277,12 +320,13 @@ class ProducerTest {
 
     @Test
     void recordForUnknownPartitionDoesNotBlockOthers() throws Exception {
-        try (Producer producer = producer("linger.ms", "0")) {
+        try (Producer producer = producerOnSlowClock()) {
             get(producer.send(ProducerRecord.of(TOPIC, null, "so the topic is known")));
             var misplaced = producer.send(new ProducerRecord(TOPIC, 7, null, null, new byte[1], List.of()));
             assertThat(get(producer.send(ProducerRecord.of(TOPIC, null, "x"))).offset())
                     .isOne();
             assertThat(misplaced).isNotDone();
+            clock.skip(2_000);
             assertThat(failure(misplaced).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
         }
     }
@@ -296,9 +340,7 @@ class ProducerTest {
             cluster.fault(TOPIC, 0, rejections);
             var waiting = producer.send(ProducerRecord.of(TOPIC, null, "y"));
             // A record that is not routed yet would wait for a topic of that name instead.
-            Awaitility.await()
-                    .atMost(Duration.ofMinutes(1))
-                    .until(() -> cluster.pendingFaults(TOPIC, 0) < rejections.length);
+            awaitPendingFaults(rejections.length - 1);
             cluster.deleteTopic(TOPIC);
             assertThat(failure(waiting).code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC_ID);
         }
@@ -326,8 +368,7 @@ class ProducerTest {
     @Test
     void sendBlocksOnFullBufferThenTimesOut() {
         cluster.fault(TOPIC, 0, new Fault.Swallow());
-        try (Producer producer = producer(
-                "buffer.memory", "3000", "max.block.ms", "50", "linger.ms", "0", "request.timeout.ms", "1000")) {
+        try (Producer producer = producerOnSlowClock("buffer.memory", "3000", "max.block.ms", "50")) {
             producer.send(new ProducerRecord(TOPIC, null, new byte[2_000]));
             assertThatThrownBy(() -> producer.send(new ProducerRecord(TOPIC, null, new byte[2_000])))
                     .hasMessageContaining("buffer.memory 3000")
