@@ -112,7 +112,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         this.incarnation = incarnation;
         this.loop = new PartitionLoop(LoopSettings.defaults(), clock);
         this.fetcher = new ReplicaFetcher(new ReplicaFetcher.FetcherContext(
-                FetcherSettings.withCredit(16 << 20, 64 << 20),
+                fetcherSettings(),
                 new GrpcReplicaTransport(channels, POOL),
                 new ImagePeers(cluster::image, id, incarnation),
                 requested -> local(requested).map(found -> found),
@@ -194,9 +194,15 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         return new Endpoint("127.0.0.1", server.getPort());
     }
 
-    /** Cuts the connection to a leader, as a network would. */
-    public void loseConnectionTo(Endpoint leader) {
-        channels.to(leader).shutdownNow();
+    /** Cuts the connection to a leader, as a network would. Reconnects only after the leader has noticed. */
+    public void loseConnectionTo(BrokerNode leader) {
+        CompletableFuture.runAsync(
+                        () -> {
+                            channels.to(leader.endpoint()).shutdownNow();
+                            Await.until("the leader sees the stream break", () -> leader.suspected.contains(id));
+                        },
+                        control)
+                .join();
     }
 
     public static ManagedChannel channel(Endpoint endpoint) {
@@ -212,6 +218,18 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
     private void probe(int brokerId, long brokerEpoch, Runnable proven) {
         suspected.add(brokerId);
         deathProbe.probe(brokerId, brokerEpoch, proven);
+    }
+
+    /** With the default idle timeout, a pause of the test's JVM would break the stream. */
+    private static FetcherSettings fetcherSettings() {
+        FetcherSettings defaults = FetcherSettings.withCredit(16 << 20, 64 << 20);
+        return new FetcherSettings(
+                defaults.creditBytes(),
+                defaults.totalCreditBytes(),
+                defaults.heartbeatNanos(),
+                defaults.openNanosMax(),
+                defaults.openNanosMax(),
+                defaults.backoff());
     }
 
     private static PartitionSettings partitionSettings() {

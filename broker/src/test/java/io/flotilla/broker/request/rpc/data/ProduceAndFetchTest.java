@@ -211,12 +211,11 @@ class ProduceAndFetchTest {
     void aDeadlineThatPassesBeforeTheAppendAppendsNothing() {
         CountDownLatch free = new CountDownLatch(1);
         cluster.node(1).loop.execute(() -> awaitUninterruptibly(free));
-        long sentNanos = System.nanoTime();
         produce.send(request(1, StubBatches.of("too late")).toBuilder()
                 .setTimeoutMs(1)
                 .build());
         produce.send(request(2, StubBatches.of("in time")));
-        Await.until("the deadline passes", () -> System.nanoTime() - sentNanos > 200_000_000L);
+        awaitDeadlines(1);
         free.countDown();
         Error error = produce.next().getError();
         assertThat(error.getReason()).isEqualTo("REQUEST_TIMED_OUT");
@@ -236,8 +235,7 @@ class ProduceAndFetchTest {
         }
         assertThat(expiring.end().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
         produce.send(request(1, StubBatches.of("in time"))); // behind all of them in the loop's queue
-        long endedNanos = System.nanoTime();
-        Await.until("the broker's deadline passes", () -> System.nanoTime() - endedNanos > 200_000_000L);
+        awaitDeadlines(200);
         free.countDown();
         assertThat(produce.next().getBaseOffset()).isZero();
         fetch.send(fetchFrom(0).build());
@@ -246,14 +244,30 @@ class ProduceAndFetchTest {
 
     @Test
     void aDeadlineThatPassesAfterTheAppendLeavesTheOutcomeUnknown() throws Exception {
-        cluster.stop(2);
+        CountDownLatch free = new CountDownLatch(1);
+        cluster.node(2).loop.execute(() -> awaitUninterruptibly(free)); // a stopped follower would leave the ISR
         cluster.lead(1, 6, 1, 2);
-        produce.send(request(1, StubBatches.of("alone")).toBuilder()
-                .setTimeoutMs(300)
-                .build());
-        Error error = produce.next().getError();
-        assertThat(error.getReason()).isEqualTo("REQUEST_TIMED_OUT");
-        assertThat(error.getOutcome()).isEqualTo(Outcome.OUTCOME_UNKNOWN);
+        try {
+            Error error;
+            do { // the deadline may also pass before the append
+                produce.send(request(1, StubBatches.of("alone")).toBuilder()
+                        .setTimeoutMs(300)
+                        .build());
+                error = produce.next().getError();
+                assertThat(error.getReason()).isEqualTo("REQUEST_TIMED_OUT");
+            } while (cluster.node(1).partition.log().view().logEnd() == 0);
+
+            assertThat(error.getOutcome()).isEqualTo(Outcome.OUTCOME_UNKNOWN);
+        } finally {
+            free.countDown();
+        }
+    }
+
+    /** A timeout starts when the broker reads the request, which the rejection of a later one confirms. */
+    private void awaitDeadlines(long timeoutMs) {
+        assertThat(refusal(request(0).toBuilder().setTimeoutMs(-1).build())).isEqualTo("INVALID_REQUEST");
+        long readNanos = System.nanoTime();
+        Await.until("the deadlines pass", () -> System.nanoTime() - readNanos > timeoutMs * 1_000_000);
     }
 
     @Test

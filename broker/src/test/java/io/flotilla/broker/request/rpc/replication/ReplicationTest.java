@@ -58,7 +58,10 @@ class ReplicationTest {
     void theWatermarkMovesOnceTheFollowerHasTheRecords(Durability durability) throws Exception {
         start(durability);
         produce(1, 0, 50);
-        assertThat(cluster.node(1).partition.status().highWatermark()).isEqualTo(50);
+        // The loop publishes the status after it has sent the acknowledgements.
+        assertThat(CompletableFuture.supplyAsync(() -> highWatermark(1), cluster.node(1).loop::execute)
+                        .join())
+                .isEqualTo(50);
         Await.until("the follower has the high watermark", () -> highWatermark(2) == 50);
         assertReplicasEqual(50);
         assertThat(cluster.node(2).events).isEmpty();
@@ -83,7 +86,7 @@ class ReplicationTest {
     void aLostConnectionIsOpenedAgain() throws Exception {
         start(Durability.SYNCED);
         produce(1, 0, 10);
-        cluster.node(2).loseConnectionTo(cluster.node(1).endpoint());
+        cluster.node(2).loseConnectionTo(cluster.node(1));
         produce(1, 10, 10);
         Await.until("the follower has the high watermark", () -> highWatermark(2) == 20);
         assertThat(cluster.isr()).containsExactly(1, 2);
@@ -186,6 +189,7 @@ class ReplicationTest {
                 .setLeaderBrokerEpoch(cluster.node(1).epoch)
                 .setCreditBytes(1 << 20)
                 .build();
+        cluster.stop(2); // its stream would supersede the valid one
         assertThat(refusal(valid.toBuilder().setClusterId("c2").build()))
                 .contains("cluster id 'c2' does not match this broker's 'c1'");
         assertThat(refusal(valid.toBuilder().setLeaderBrokerEpoch(1).build())).contains("this broker's epoch is");
