@@ -111,11 +111,11 @@ class LeadershipTest {
 
     @Test
     void preVoteOfAnIsolatedFollowerStartsNoTerm() throws Exception {
-        try (Quorum quorum = Quorum.of(3, directory);
-                NetworkFaults network = new NetworkFaults()) {
-            var started = new AtomicBoolean();
-            for (int attempt = 0; attempt < 10 && !started.get(); attempt++) { // Ratis's own timer may be first
-                network.heal();
+        var started = new AtomicBoolean();
+        // Ratis's own timer may be first. A slow first election leaves a backoff, so each attempt needs a new quorum.
+        for (int attempt = 0; attempt < 10 && !started.get(); attempt++) {
+            try (Quorum quorum = Quorum.of(3, directory.resolve("attempt-" + attempt));
+                    NetworkFaults network = new NetworkFaults()) {
                 int leader = quorum.leader().id();
                 MetadataRaft follower = quorum.followers().get(0).raft();
                 Await.until("it follows", follower::isReady);
@@ -129,8 +129,8 @@ class LeadershipTest {
 
                 assertThat(follower.status().term()).isEqualTo(term);
             }
-            assertThat(started).isTrue();
         }
+        assertThat(started).isTrue();
     }
 
     @Test
