@@ -203,6 +203,7 @@ class HttpConnectionTest {
         open(new HttpLimits(2, 600_000, 500, 500));
         send(STREAM);
         Socket page = send("GET /large HTTP/1.1\r\n\r\n");
+        page.getInputStream().read(); // the page now occupies the thread, unless it has timed out
         Exchange stream = streams.take();
         stream.send(ByteString.copyFrom(new byte[LARGE]));
         stream.awaitFinished();
