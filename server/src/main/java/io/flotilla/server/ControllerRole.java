@@ -168,7 +168,7 @@ final class ControllerRole implements AutoCloseable {
         Runnable check = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
         every(SUPERSEDED_CHECK_MS, timer, () -> pool.execute(check));
         commands.attach(member);
-        every(TICK_MS, controllerLoop, active::tick);
+        every(TICK_MS, controllerLoop, () -> tick(active, member));
         var leaderDetector = new LeaderFailureDetector(
                 clock, hints, new LocalCandidate(member, active), prober, security::openChannel);
         schedule(leaderDetector, threads);
@@ -197,6 +197,11 @@ final class ControllerRole implements AutoCloseable {
      */
     private static Optional<Location> activeIfReady(AtomicReference<MetadataRaft> raft, ControllerHints hints) {
         return ready(raft) ? hints.active() : Optional.empty();
+    }
+
+    private static void tick(ActiveController active, MetadataRaft member) {
+        active.tick();
+        member.extendElectionTimeout(active.electionExtension(member.voterIds()));
     }
 
     /** Uses a dedicated thread, because starting an election blocks on the disk. */

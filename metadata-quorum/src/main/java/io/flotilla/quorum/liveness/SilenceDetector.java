@@ -1,6 +1,8 @@
 package io.flotilla.quorum.liveness;
 
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.time.RecentDelays;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -14,6 +16,9 @@ import java.util.concurrent.TimeUnit;
  * by the controller's loop. Nothing to close.
  */
 public final class SilenceDetector {
+    /** Keeps a controller failover below the two default sessions for which brokers retry. */
+    public static final int ELECTION_EXTENSION_MS_MAX = 1_500;
+
     /** A timeout is at least this many times the longest recent delay. */
     private static final int DELAY_FACTOR = 3;
 
@@ -60,12 +65,17 @@ public final class SilenceDetector {
     private final LivenessConfig config;
     private final Map<Integer, Contact> contacts = new TreeMap<>();
     private final RecentDelays ownDelays;
+
+    /** The part of {@link #ownDelays} in which this voter did not run. */
+    private final RecentDelays ownStalls;
+
     private boolean started;
     private long ranAtNanos;
 
     public SilenceDetector(LivenessConfig config, long nowNanos) {
         this.config = config;
         this.ownDelays = new RecentDelays(nowNanos);
+        this.ownStalls = new RecentDelays(nowNanos);
     }
 
     /** Sets the registered brokers, by id. One that is never probed counts as responsive. */
@@ -198,8 +208,25 @@ public final class SilenceDetector {
         return Math.min(Math.max(config.probeTimeoutNanos(), DELAY_FACTOR * delay), config.sessionNanos());
     }
 
+    /**
+     * What to add to Raft's election timeout, for the recent delays of this voter and of the brokers on the given
+     * nodes. A silence that has not ended does not count, so a failure does not postpone its own detection.
+     */
+    public long electionExtensionNanos(List<Integer> voters, long nowNanos) {
+        long delay = ownStalls.longestNanos(nowNanos);
+        for (int voter : voters) {
+            Contact contact = contacts.get(voter);
+            if (contact != null && !contact.fenced) {
+                delay = Math.max(delay, contact.delays.longestNanos(nowNanos));
+            }
+        }
+        return Math.min(DELAY_FACTOR * delay, TimeUnit.MILLISECONDS.toNanos(ELECTION_EXTENSION_MS_MAX));
+    }
+
     private void recordOwnDelay(long nowNanos) {
-        ownDelays.add(started ? nowNanos - ranAtNanos : 0, nowNanos);
+        long stall = started ? nowNanos - ranAtNanos : 0;
+        ownStalls.add(stall, nowNanos);
+        ownDelays.add(stall, nowNanos);
         started = true;
         ranAtNanos = nowNanos;
     }

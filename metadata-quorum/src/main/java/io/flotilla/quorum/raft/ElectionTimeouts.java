@@ -4,6 +4,7 @@ import io.flotilla.quorum.liveness.ElectionBackoff;
 import io.flotilla.quorum.liveness.ElectionBackoff.State;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -16,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies {@link ElectionBackoff} to a Ratis division, the local member of the Raft group. Only the upper bound of the
- * election timeout changes: it limits how long a candidate waits for votes and a leader for its majority. The lower
- * bound stays fixed, because it sets the heartbeat interval.
+ * Adapts the election timeout of a Ratis division, the local member of the Raft group. The upper bound limits how long
+ * a candidate waits for votes and a leader for its majority; {@link ElectionBackoff} multiplies it. The lower bound is
+ * also how long a follower rejects pre-votes. While a leader is known, both are {@link #extend extended}, except for
+ * the leader's lower bound, which sets the heartbeat interval.
  */
 final class ElectionTimeouts implements DivisionProperties {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionTimeouts.class);
@@ -28,6 +30,13 @@ final class ElectionTimeouts implements DivisionProperties {
     private final Method changeToCandidate;
     private @Nullable ElectionBackoff backoff;
     private volatile int factor = 1;
+    private volatile int extensionMs;
+
+    /**
+     * The extension in the lower bound that this thread has just read. Ratis reads the upper bound next, and its timer
+     * thread would die if that had meanwhile fallen below the lower one.
+     */
+    private static final ThreadLocal<Integer> LAST_READ_EXTENSION_MS = ThreadLocal.withInitial(() -> 0);
 
     private ElectionTimeouts(RaftServer.Division division) throws NoSuchMethodException {
         this.division = division;
@@ -36,17 +45,34 @@ final class ElectionTimeouts implements DivisionProperties {
         changeToCandidate.setAccessible(true);
     }
 
-    /** Call before the division starts. Ratis has no API to change its timeouts, so this replaces a private field. */
+    /** Call before the division starts. Ratis has no API to change its timeouts, so this sets private fields. */
     static ElectionTimeouts install(RaftServer.Division division) {
         try {
             ElectionTimeouts timeouts = new ElectionTimeouts(division);
-            Field field = division.getClass().getDeclaredField("divisionProperties");
-            field.setAccessible(true);
-            field.set(division, timeouts);
+            timeouts.setField("divisionProperties", timeouts);
+            // A leader that lost its majority starts no election for this long. Keep it short: if the others lack its
+            // last entry, none of them can win. Ratis has one setting for this and for the JVM pause limit.
+            timeouts.setField("leaderStepDownWaitTime", timeouts.configured.maxRpcTimeout());
             return timeouts;
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("Unsupported Ratis version: cannot install the election backoff", e);
         }
+    }
+
+    private void setField(String name, Object value) throws ReflectiveOperationException {
+        Field field = division.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        field.set(division, value);
+    }
+
+    /** See {@link MetadataRaft#extendElectionTimeout}. */
+    void extend(Duration extension) {
+        extensionMs = Math.toIntExact(extension.toMillis());
+    }
+
+    private int currentExtensionMs() {
+        DivisionInfo info = division.getInfo();
+        return info.getLeaderId() == null || info.isCandidate() ? 0 : extensionMs;
     }
 
     /**
@@ -100,12 +126,16 @@ final class ElectionTimeouts implements DivisionProperties {
 
     @Override
     public TimeDuration minRpcTimeout() {
-        return configured.minRpcTimeout();
+        int extension = division.getInfo().isFollower() ? currentExtensionMs() : 0;
+        LAST_READ_EXTENSION_MS.set(extension);
+        return TimeDuration.valueOf((long) configured.minRpcTimeoutMs() + extension, TimeUnit.MILLISECONDS);
     }
 
     @Override
     public TimeDuration maxRpcTimeout() {
-        long ms = Math.min((long) configured.maxRpcTimeoutMs() * factor, Integer.MAX_VALUE);
+        int extension = Math.max(currentExtensionMs(), LAST_READ_EXTENSION_MS.get());
+        LAST_READ_EXTENSION_MS.set(0);
+        long ms = Math.min((long) configured.maxRpcTimeoutMs() * factor + extension, Integer.MAX_VALUE);
         return TimeDuration.valueOf(ms, TimeUnit.MILLISECONDS);
     }
 

@@ -195,6 +195,14 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return node.startPreVote(leader);
     }
 
+    /**
+     * Sets how much longer than configured a follower waits for its leader, and a leader for its majority. Does not
+     * delay heartbeats, {@link #startElection} or a node without a leader. Never blocks.
+     */
+    public void extendElectionTimeout(Duration extension) {
+        node.extendElectionTimeout(extension);
+    }
+
     /** The number of voters with a smaller id than this one, not counting the failed leader. */
     public int electionRank(int leader) {
         int self = node.id();

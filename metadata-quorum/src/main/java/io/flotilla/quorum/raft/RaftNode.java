@@ -265,6 +265,10 @@ final class RaftNode {
         timeouts.tick(runtime.clock().nanos());
     }
 
+    void extendElectionTimeout(Duration extension) {
+        timeouts.extend(extension);
+    }
+
     private QuorumChange handOver(int toNode, Duration timeout) {
         TransferLeadershipRequest request = new TransferLeadershipRequest(
                 adminClient,

@@ -1,5 +1,6 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.quorum.liveness.SilenceDetector;
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import java.io.File;
@@ -92,10 +93,9 @@ final class RaftSettings {
         // that is not listening yet costs gRPC's one-second reconnect backoff. A sole voter need not wait.
         Rpc.setFirstElectionTimeoutMin(properties, millis(voters == 1 ? 10 : Math.min(300, timing.timeoutMsMin())));
         Rpc.setFirstElectionTimeoutMax(properties, millis(voters == 1 ? 20 : Math.min(800, timing.timeoutMsMax())));
-        // A leader that lost its majority steps down and starts no election for this long. Keep it short: if the others
-        // lack its last entry, none of them can win. A leader also steps down after a JVM pause this long, by when the
-        // others have started an election anyway.
-        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, millis(timing.timeoutMsMax()));
+        // A leader steps down after a JVM pause this long, by when the others have started an election anyway.
+        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+                properties, millis(timing.timeoutMsMax() + SilenceDetector.ELECTION_EXTENSION_MS_MAX));
         // The default gives a new voter three election timeouts.
         RaftServerConfigKeys.setStagingTimeout(properties, TimeDuration.valueOf(STAGING_SECONDS, TimeUnit.SECONDS));
         // After a JVM pause this long, Ratis closes the group permanently. The default is too short for a suspended

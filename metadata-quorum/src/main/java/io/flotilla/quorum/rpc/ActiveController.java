@@ -14,6 +14,7 @@ import io.flotilla.quorum.command.decision.RiskyElection;
 import io.flotilla.quorum.feed.CommittedMetadata;
 import io.flotilla.quorum.liveness.ControllerReachability;
 import io.flotilla.quorum.raft.LeadershipListener;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -156,6 +157,12 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     /** Whether the broker on that node has exceeded this voter's probe timeout. Thread-safe. */
     public boolean suspects(int nodeId) {
         return monitor.suspects(nodeId);
+    }
+
+    /** What recent delays of these voters add to the election timeout. Call on the controller's loop. */
+    public Duration electionExtension(List<Integer> voters) {
+        return Duration.ofNanos(
+                monitor.detector().electionExtensionNanos(voters, ports.clock().nanos()));
     }
 
     /** This voter's longest current probe timeout, or the session timeout if it probes no broker. Thread-safe. */

@@ -37,7 +37,7 @@ class RaftSettingsTest {
         "raft.server.rpc.timeout.max, 1000ms",
         "raft.server.rpc.first-election.timeout.min, 300ms",
         "raft.server.rpc.first-election.timeout.max, 800ms",
-        "raft.server.leaderelection.leader.step-down.wait-time, 1000ms",
+        "raft.server.leaderelection.leader.step-down.wait-time, 2500ms",
         "raft.server.close.threshold, 10min",
         "raft.server.read.option, LINEARIZABLE",
         "raft.server.read.timeout, 3s",

@@ -190,6 +190,34 @@ class SilentBrokersTest {
         assertThat(partition().leader()).isEqualTo(4);
     }
 
+    @Test
+    void lateResponseOfAVoterExtendsTheElectionTimeoutForTenSeconds() {
+        long quietMs = electionExtensionMs();
+        pause(5, 600);
+        assertThat(electionExtensionMs()).as("node 5 is not a voter").isEqualTo(quietMs);
+
+        pause(3, 700);
+        assertThat(electionExtensionMs()).isEqualTo(1_500);
+
+        pass(10_000);
+        assertThat(electionExtensionMs()).isEqualTo(quietMs);
+    }
+
+    @Test
+    void ownStallExtendsTheElectionTimeoutButBeingCutOffDoesNot() {
+        controller.pause(190);
+        controller.after(10);
+        assertThat(electionExtensionMs()).isEqualTo(600);
+
+        brokers.forEach(broker -> freeze(broker.id));
+        pass(2_000);
+        assertThat(electionExtensionMs()).isEqualTo(600);
+    }
+
+    private long electionExtensionMs() {
+        return controller.active.electionExtension(List.of(1, 2, 3)).toMillis();
+    }
+
     private void pass(long ms) {
         for (long end = nowMs + ms; nowMs < end; ) {
             controller.after(100);

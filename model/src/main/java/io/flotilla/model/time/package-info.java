@@ -1,4 +1,4 @@
-/** The clock interface, and the only code that reads the system time. */
+/** The clock interface, a window of recent delays, and the only code that reads the system time. */
 @NullMarked
 package io.flotilla.model.time;
 

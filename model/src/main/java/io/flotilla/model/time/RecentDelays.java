@@ -1,10 +1,10 @@
-package io.flotilla.quorum.liveness;
+package io.flotilla.model.time;
 
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /** The longest delay of the last nine to ten seconds, in constant space. Not thread-safe. */
-final class RecentDelays {
+public final class RecentDelays {
     private static final int BUCKETS = 10;
     private static final long BUCKET_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -13,18 +13,18 @@ final class RecentDelays {
 
     private long newestSinceNanos;
 
-    RecentDelays(long nowNanos) {
+    public RecentDelays(long nowNanos) {
         newestSinceNanos = nowNanos;
     }
 
-    void add(long delayNanos, long nowNanos) {
+    public void add(long delayNanos, long nowNanos) {
         expire(nowNanos);
         for (int i = BUCKETS - 1; i >= 0 && longest[i] < delayNanos; i--) {
             longest[i] = delayNanos;
         }
     }
 
-    long longestNanos(long nowNanos) {
+    public long longestNanos(long nowNanos) {
         expire(nowNanos);
         return longest[0];
     }
