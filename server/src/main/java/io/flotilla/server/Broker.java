@@ -150,6 +150,10 @@ public final class Broker {
         // The gateway resends those calls until the controller counts as lost.
         base.calls.failOnCutOff(
                 base.ports.metadataLoop(), id -> isolation.isControllerLost() && isolation.isCutOffFrom(id));
+        // After a session timeout, the local leaders decide for themselves what they can serve (R13).
+        int self = base.config.nodeId();
+        services.cutOff.start(() -> base.calls.failUnreachable(target -> target.broker() != self
+                || (!isolation.isControllerSilent() && target.hasInSyncFollowers(base.image.get()))));
     }
 
     /** Stops the coordinators and the partitions; completes when they no longer use the logs. */

@@ -13,6 +13,7 @@ import io.flotilla.broker.request.api.data.RequestEvents;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.broker.request.api.kv.KvStoreClient;
+import io.flotilla.broker.request.api.metadata.CutOffDetector;
 import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.broker.request.api.metadata.WatchManager;
@@ -43,6 +44,7 @@ import io.flotilla.gateway.rpc.QueuesService;
 import io.flotilla.gateway.rpc.StreamService;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.server.config.NodeConfig;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
@@ -56,6 +58,7 @@ final class BrokerServices {
 
     final MetadataApi metadata;
     final IsolationDetector isolation;
+    final CutOffDetector cutOff;
     final AdminApi admin;
     final GroupApi groups;
     final TransactionApi transactions;
@@ -97,6 +100,7 @@ final class BrokerServices {
                 new LargeResponses(base.ports.largeResponses(), base.budget));
         this.groups = coordinator.api();
         this.isolation = isolationDetector(base);
+        this.cutOff = cutOffDetector(base);
         this.transactions =
                 new TransactionApi(transactionEngine.router, kvStore, isolation, base.security.authorizer());
         this.transactionAdmin = transactionEngine.adminApi();
@@ -124,7 +128,8 @@ final class BrokerServices {
         this.client = clientServices(base);
         this.internal = List.of(
                 replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
-                new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock()).bindService(),
+                new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock(), cutOff::onContact)
+                        .bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
     }
@@ -150,11 +155,21 @@ final class BrokerServices {
         return new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
     }
 
+    private CutOffDetector cutOffDetector(BrokerContext base) {
+        return new CutOffDetector(
+                isolation,
+                base.applied,
+                base.peers.method(ProbeServiceGrpc.getWhoAreYouMethod()),
+                base.ports.metadataLoop(),
+                base.config.replication().probeTimeoutMs());
+    }
+
     private GatewayContext gateway(BrokerContext base, Endpoint self, DataPath path, GroupEngine coordinator) {
         return new GatewayContext(
                 self,
                 base.applied::image, // not base.image, which is updated separately and can lag behind this one
-                isolation::isControllerLost,
+                () -> cutOff.isCutOff() || isolation.isControllerLost(),
+                cutOff::isCutOff,
                 topics,
                 ids,
                 new GrpcTransports(

@@ -26,6 +26,7 @@ import java.util.random.RandomGenerator;
  * @param self this broker's internal endpoint
  * @param controllerLost whether the controller has been silent for longer than its failover takes, so that the image
  *     may be stale
+ * @param cutOff whether all other nodes are silent, which is known sooner and implies {@code controllerLost}
  * @param loops each stream's state is confined to one of them
  * @param publishLoops run the partition writers; a long task there can delay a partition
  * @param uuids the only source of randomness, so that the simulator can seed it
@@ -34,6 +35,7 @@ public record GatewayContext(
         Endpoint self,
         Supplier<MetadataImage> image,
         BooleanSupplier controllerLost,
+        BooleanSupplier cutOff,
         TopicResolver topics,
         ProducerIdSource producerIds,
         Transports transports,

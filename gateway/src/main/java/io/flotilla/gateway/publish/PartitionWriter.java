@@ -128,6 +128,10 @@ final class PartitionWriter {
             failAll(FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "the topic was deleted"));
             return;
         }
+        if (context.cutOff().getAsBoolean() && needsAnotherBroker(image, state)) {
+            failAll(GatewayContext.ISOLATED);
+            return;
+        }
         if (state.leaderEpoch() != leaderEpoch) {
             leaderEpoch = state.leaderEpoch();
             requeueAttempts(); // the old leader may never respond
@@ -149,6 +153,11 @@ final class PartitionWriter {
                 send(leader.get(), batches, nowNanos);
             }
         }
+    }
+
+    private boolean needsAnotherBroker(MetadataImage image, PartitionState state) {
+        return state.isr().size() > 1
+                || !image.brokers().internalEndpoint(state.leader()).equals(Optional.of(context.self()));
     }
 
     /** Removes the batches of the next request from the queue; none if it has to wait. */

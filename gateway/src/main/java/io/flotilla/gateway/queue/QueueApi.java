@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /**
  * Receives and acknowledges records of share groups through any broker. Both need READ on the group and the topics. An
@@ -137,24 +138,25 @@ public final class QueueApi {
                 acknowledgements,
                 bytes,
                 "Acknowledge requests may use 1/16",
-                () -> acknowledgeForStream(request, caller));
+                () -> acknowledge(request, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, context.cutOff(), caller));
     }
 
     /** As {@link #acknowledge}, for a stream, which accounts for the memory. */
     public CompletableFuture<AcknowledgeResponse> acknowledgeForStream(AcknowledgeRequest request, CallContext caller) {
-        return acknowledge(request, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, caller);
+        return acknowledge(request, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, () -> false, caller);
     }
 
     /** Returns records to the queue without counting their delivery. The acknowledgements must have no type. */
     public CompletableFuture<AcknowledgeResponse> undo(AcknowledgeRequest request, CallContext caller) {
-        return acknowledge(request, AcknowledgeType.ACKNOWLEDGE_TYPE_UNSPECIFIED, caller);
+        return acknowledge(request, AcknowledgeType.ACKNOWLEDGE_TYPE_UNSPECIFIED, () -> false, caller);
     }
 
     private CompletableFuture<AcknowledgeResponse> acknowledge(
-            AcknowledgeRequest request, AcknowledgeType defaultType, CallContext caller) {
+            AcknowledgeRequest request, AcknowledgeType defaultType, BooleanSupplier giveUp, CallContext caller) {
         QueueValidator.checkGroup(request.getGroup());
         var acks = RecordAcknowledgement.decode(request.getAcknowledgementsList());
-        return acknowledge(request.getGroup(), acks, defaultType, false, nextLoop(), caller);
+        var retrier = new Retrier(context, nextLoop(), deadlineNanos(caller), code -> giveUp.getAsBoolean());
+        return sendAll(request.getGroup(), acks, defaultType, false, retrier, caller);
     }
 
     /**
@@ -169,6 +171,17 @@ public final class QueueApi {
             AcknowledgeType defaultType,
             boolean deferrable,
             ControlLoop loop,
+            CallContext caller) {
+        var retrier = new Retrier(context, loop, deadlineNanos(caller), code -> false);
+        return sendAll(group, acks, defaultType, deferrable, retrier, caller);
+    }
+
+    private CompletableFuture<AcknowledgeResponse> sendAll(
+            String group,
+            List<RecordAcknowledgement> acks,
+            AcknowledgeType defaultType,
+            boolean deferrable,
+            Retrier retrier,
             CallContext caller) {
         checkGroup(group, caller);
         var results = new AcknowledgeResult[acks.size()];
@@ -188,7 +201,6 @@ public final class QueueApi {
             }
         }
         batches.values().forEach(batch -> batch.records.setDeferrable(deferrable));
-        var retrier = new Retrier(context, loop, deadlineNanos(caller), code -> false);
         List<CompletableFuture<Batch>> sent = new ArrayList<>();
         batches.values()
                 .forEach(batch -> sent.add(send(group, batch, retrier, caller).handle((response, failure) -> {

@@ -80,6 +80,7 @@ class QueueRedriveTest {
                 new Endpoint("localhost", 1),
                 () -> image,
                 () -> false,
+                () -> false,
                 new TopicResolver(
                         () -> image,
                         CompletableFuture::new,

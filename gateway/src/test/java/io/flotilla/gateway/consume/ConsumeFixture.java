@@ -115,6 +115,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
                 BROKER,
                 () -> image,
                 () -> controllerLost,
+                () -> false,
                 topics,
                 CompletableFuture::new,
                 this,

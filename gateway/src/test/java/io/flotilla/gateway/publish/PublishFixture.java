@@ -107,6 +107,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                 new Endpoint("localhost", 1),
                 () -> image,
                 () -> controllerLost,
+                () -> false,
                 topics,
                 () -> controller.next(),
                 this,

@@ -352,6 +352,7 @@ class QueueApiTest {
                         new Endpoint("localhost", 1),
                         () -> image,
                         () -> false,
+                        () -> false,
                         topics,
                         CompletableFuture::new,
                         null,

@@ -18,6 +18,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -40,6 +41,13 @@ public final class InFlightCalls implements MetadataListener {
                             .partition(id)
                             .filter(state -> state.leader() != broker)
                             .isPresent());
+        }
+
+        /** Whether a commit to any of the partitions needs a second broker. */
+        public boolean hasInSyncFollowers(MetadataImage now) {
+            return partitions.stream()
+                    .flatMap(id -> now.topics().partition(id).stream())
+                    .anyMatch(state -> state.isr().size() > 1);
         }
     }
 
@@ -109,6 +117,13 @@ public final class InFlightCalls implements MetadataListener {
             }
             pollCutOff(loop, isCutOffFrom, now);
         });
+    }
+
+    /** Fails the current calls to these targets, because this broker is cut off from all other nodes. */
+    public void failUnreachable(Predicate<Target> unreachable) {
+        targets().stream()
+                .filter(unreachable)
+                .forEach(target -> fail(target, "or its followers cannot be reached; retry on another broker"));
     }
 
     private void failIfMoved(Target target) {

@@ -93,16 +93,7 @@ class CoordinatorFailoverTest {
     @ParameterizedTest(name = "{0}, {1}")
     @MethodSource("cases")
     void writeSucceedsOnceAsSoonAsTheForwarderLearnsOfTheFault(Feature feature, Fault fault) {
-        fixture.useBroker(FORWARDER - 1);
-        fixture.create();
-        lead(QUEUE, FORWARDER, SUCCESSOR, COORDINATOR);
-        Write write = switch (feature) {
-            case GROUPS -> resetOffset();
-            case TRANSACTIONS -> commitTransaction();
-            case QUEUES -> acceptJob();
-            case KEYS -> putSequentialKey();
-        };
-        lead(write.topic(), COORDINATOR, SUCCESSOR, FORWARDER);
+        Write write = prepare(feature);
         assertThat(write.effects().getAsLong()).isZero();
 
         var result = switch (fault) {
@@ -176,10 +167,7 @@ class CoordinatorFailoverTest {
         initProducer();
         lead(QUEUE, COORDINATOR, SUCCESSOR, FORWARDER);
         lead(InternalTopics.TRANSACTION_STATE, COORDINATOR, SUCCESSOR, FORWARDER);
-        for (int other : List.of(COORDINATOR, SUCCESSOR)) {
-            fixture.cluster.env().network().links().cut(FORWARDER, other);
-            fixture.cluster.env().network().links().cut(other, FORWARDER);
-        }
+        fixture.cutOff(FORWARDER);
         var transact =
                 TransactRequest.newBuilder().setTransactionalId("payments").setSequence(1);
         transact.addTopicsBuilder().setTopic(QUEUE).addRecords(QueueFixture.job("a"));
@@ -188,6 +176,27 @@ class CoordinatorFailoverTest {
         var result = fixture.start(StreamServiceGrpc.getTransactMethod(), transact.build(), response -> {});
         fixture.await(fixture.start(StreamServiceGrpc.getPublishMethod(), publish.build(), response -> {}));
         fixture.runUntil(PROMPTLY, result::isDone);
+
+        assertThat(result)
+                .isCompletedWithValueMatching(
+                        error -> error.orElseThrow().code().mayPass());
+    }
+
+    static Stream<Arguments> cutOffCases() {
+        return Stream.of(Feature.GROUPS, Feature.TRANSACTIONS, Feature.KEYS)
+                .flatMap(feature -> Stream.of(COORDINATOR, FORWARDER).map(broker -> Arguments.of(feature, broker)));
+    }
+
+    @ParameterizedTest(name = "{0}, broker {1}")
+    @MethodSource("cutOffCases")
+    void cutOffBrokerFailsAWriteWithARetriableError(Feature feature, int broker) {
+        Write write = prepare(feature);
+        fixture.run(Duration.ofSeconds(6));
+        fixture.useBroker(broker - 1);
+        fixture.cutOff(broker);
+
+        var result = write.send().get();
+        fixture.runUntil(Duration.ofMillis(1_300), result::isDone);
 
         assertThat(result)
                 .isCompletedWithValueMatching(
@@ -232,6 +241,20 @@ class CoordinatorFailoverTest {
     }
 
     // ---- features ------------------------------------------------------------------------------------------------
+
+    private Write prepare(Feature feature) {
+        fixture.useBroker(FORWARDER - 1);
+        fixture.create();
+        lead(QUEUE, FORWARDER, SUCCESSOR, COORDINATOR);
+        Write write = switch (feature) {
+            case GROUPS -> resetOffset();
+            case TRANSACTIONS -> commitTransaction();
+            case QUEUES -> acceptJob();
+            case KEYS -> putSequentialKey();
+        };
+        lead(write.topic(), COORDINATOR, SUCCESSOR, FORWARDER);
+        return write;
+    }
 
     private Write resetOffset() {
         var reset = ResetOffsetsRequest.newBuilder().setGroup("billing");

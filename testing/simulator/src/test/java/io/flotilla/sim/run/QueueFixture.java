@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -85,6 +86,24 @@ final class QueueFixture {
 
     void useBroker(int index) {
         brokerIndex = index;
+    }
+
+    /** Drops all traffic between the node and the other nodes. Clients still reach it. */
+    void cutOff(int node) {
+        forEachLink(node, cluster.env().network().links()::cut);
+    }
+
+    void reconnect(int node) {
+        forEachLink(node, cluster.env().network().links()::join);
+    }
+
+    private static void forEachLink(int node, BiConsumer<Integer, Integer> action) {
+        for (int other : NODES) {
+            if (other != node) {
+                action.accept(node, other);
+                action.accept(other, node);
+            }
+        }
     }
 
     /** Delays ShareService calls, and moves the client to a broker that needs them to reach the topic's leader. */

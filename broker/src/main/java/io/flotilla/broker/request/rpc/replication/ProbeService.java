@@ -15,9 +15,11 @@ import io.grpc.stub.StreamObserver;
 public final class ProbeService extends ProbeServiceGrpc.ProbeServiceImplBase {
     private final WhoAreYouResponse identity;
     private final Clock clock;
+    private final Runnable onProbe;
 
     /** @param clock the raw system clock; a clock corrected from peers would only echo their time back */
-    public ProbeService(int brokerId, IncarnationId incarnation, Clock clock) {
+    public ProbeService(int brokerId, IncarnationId incarnation, Clock clock, Runnable onProbe) {
+        this.onProbe = onProbe;
         this.clock = clock;
         this.identity = WhoAreYouResponse.newBuilder()
                 .setBrokerId(brokerId)
@@ -27,6 +29,7 @@ public final class ProbeService extends ProbeServiceGrpc.ProbeServiceImplBase {
 
     @Override
     public void whoAreYou(WhoAreYouRequest request, StreamObserver<WhoAreYouResponse> response) {
+        onProbe.run();
         response.onNext(identity.toBuilder().setWallClockMs(clock.wallMs()).build());
         response.onCompleted();
     }

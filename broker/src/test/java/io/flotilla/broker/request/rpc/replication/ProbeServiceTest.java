@@ -16,7 +16,7 @@ class ProbeServiceTest {
     void responseHasTheBrokerIdIncarnationAndTime() {
         long beforeMs = System.currentTimeMillis();
         try (InProcessBroker broker =
-                new InProcessBroker(new ProbeService(7, run(4), new SystemClock()).bindService())) {
+                new InProcessBroker(new ProbeService(7, run(4), new SystemClock(), () -> {}).bindService())) {
             WhoAreYouResponse response =
                     ProbeServiceGrpc.newBlockingStub(broker.channel()).whoAreYou(WhoAreYouRequest.getDefaultInstance());
 
