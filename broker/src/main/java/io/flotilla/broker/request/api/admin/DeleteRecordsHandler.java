@@ -2,6 +2,7 @@ package io.flotilla.broker.request.api.admin;
 
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.loop.Steps;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
@@ -20,7 +21,6 @@ import io.flotilla.proto.v1.DeleteRecordsRequest;
 import io.flotilla.proto.v1.DeleteRecordsResponse;
 import io.flotilla.proto.v1.DeleteRecordsResult;
 import io.flotilla.proto.v1.RecordsToDelete;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -50,36 +50,15 @@ record DeleteRecordsHandler(GrpcPeerClient peers, InFlightCalls calls, ControlLo
         long startNanos = peers.clock().nanos();
         // Partitions that wait for a replica delay the later groups by at most half of the timeout in total.
         long waitNanos = Math.min(GROUP_WAIT_MS_MAX * MS, timeoutMs * MS / 2 * GROUP_PARTITIONS / count);
-        List<CompletableFuture<List<DeleteRecordsResult>>> results = new ArrayList<>();
-        CompletableFuture<Boolean> turn = CompletableFuture.completedFuture(true);
-        for (int from = 0; from < count; from += GROUP_PARTITIONS) {
-            var entries = request.getPartitionsList().subList(from, Math.min(count, from + GROUP_PARTITIONS));
-            var group = turn.thenCompose(unused -> {
-                long leftMs = Math.max(1, timeoutMs - (peers.clock().nanos() - startNanos) / MS);
-                return CompletableFutures.allAsList(entries.stream()
-                        .map(entry -> delete(entry, peers.image().get(), leftMs))
-                        .toList());
-            });
-            results.add(group);
-            turn = turn.thenCompose(unused -> doneOrAfter(group, waitNanos));
-        }
-        return CompletableFutures.allAsList(results)
-                .thenApply(all -> DeleteRecordsResponse.newBuilder()
-                        .addAllResults(all.stream().flatMap(List::stream).toList())
-                        .build());
-    }
-
-    /** Completes on the loop, so that groups that fail at once do not nest on the stack. */
-    private CompletableFuture<Boolean> doneOrAfter(CompletableFuture<?> group, long nanos) {
-        var next = new CompletableFuture<Boolean>();
-        ControlLoop.Timer timer = loop.after(nanos, () -> next.complete(true));
-        var unused = group.whenCompleteAsync(
-                (results, failure) -> {
-                    timer.cancel();
-                    next.complete(true);
-                },
-                loop);
-        return next;
+        return new Steps(loop, GROUP_PARTITIONS, waitNanos)
+                .run(request.getPartitionsList(), entries -> {
+                    long leftMs = Math.max(1, timeoutMs - (peers.clock().nanos() - startNanos) / MS);
+                    return CompletableFutures.allAsList(entries.stream()
+                            .map(entry -> delete(entry, peers.image().get(), leftMs))
+                            .toList());
+                })
+                .thenApply(all ->
+                        DeleteRecordsResponse.newBuilder().addAllResults(all).build());
     }
 
     private long timeoutMs(DeleteRecordsRequest request, CallContext caller) {

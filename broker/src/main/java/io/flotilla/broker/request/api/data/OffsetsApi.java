@@ -2,8 +2,7 @@ package io.flotilla.broker.request.api.data;
 
 import static io.flotilla.model.security.AclOperation.DESCRIBE;
 
-import com.google.common.collect.Lists;
-import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.loop.Steps;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.EpochEndParams;
@@ -86,27 +85,11 @@ public final class OffsetsApi {
 
     /** As {@link #runAll}. Many queries at once would occupy the calling thread, and fill the partitions' queues. */
     private <Q, R> CompletableFuture<List<R>> runInSteps(List<Q> queries, BiConsumer<Q, Consumer<R>> handler) {
-        if (queries.size() <= QUERIES_PER_STEP || queries.size() > QUERIES_MAX) {
+        if (queries.size() > QUERIES_MAX) {
             return runAll(queries, handler);
         }
-        ControlLoop loop = path.lookups().loop();
-        List<CompletableFuture<List<R>>> steps = new ArrayList<>();
-        CompletableFuture<Boolean> due = CompletableFuture.completedFuture(true);
-        for (List<Q> step : Lists.partition(queries, QUERIES_PER_STEP)) {
-            var nextDue = new CompletableFuture<Boolean>();
-            steps.add(due.thenComposeAsync(
-                    started -> {
-                        ControlLoop.Timer timer = loop.after(STEP_WAIT_NANOS, () -> nextDue.complete(true));
-                        return runAll(step, handler).whenComplete((results, failure) -> {
-                            timer.cancel();
-                            nextDue.complete(true);
-                        });
-                    },
-                    loop));
-            due = nextDue;
-        }
-        return CompletableFutures.allAsList(steps)
-                .thenApply(all -> all.stream().flatMap(List::stream).toList());
+        return new Steps(path.lookups().loop(), QUERIES_PER_STEP, STEP_WAIT_NANOS)
+                .run(queries, step -> runAll(step, handler));
     }
 
     /** Starts all queries and collects their results in order. Fails with INVALID_REQUEST for none or too many. */
