@@ -52,7 +52,7 @@ final class IndexFiles {
                 replace(storage, storage.path(LogFileNames.EPOCHS), epochs);
             }
             for (var each : finished) {
-                if (!each.segment().isMarkedDeleted()) {
+                if (!each.segment().isReleasedByLog()) {
                     replace(storage, each.segment().indexPath(), each.summary().encode());
                 }
                 if (each.producers() != null) {

@@ -86,16 +86,13 @@ public final class SegmentsPendingDeletion {
 
     /** Does {@link #markDeleted}, then deletes the files whose {@code file.delete.delay.ms} has passed. Blocks. */
     public void delete(long nowNanos) {
-        delete(nowNanos, false);
+        markDeleted(nowNanos);
+        deleteMarked(nowNanos, false);
     }
 
     /** @param urgent ignores the delay, because the disk is nearly full */
-    public void delete(long nowNanos, boolean urgent) {
-        if (isIdle()) {
-            return;
-        }
+    public void deleteMarked(long nowNanos, boolean urgent) {
         runIfOnline(() -> {
-            checkpointAndRename(nowNanos);
             boolean more = true;
             while (more) {
                 more = deleteOne(nowNanos, urgent);
@@ -103,9 +100,9 @@ public final class SegmentsPendingDeletion {
         });
     }
 
-    /** Whether {@link #delete} has nothing to do, now or after a delay. */
-    public synchronized boolean isIdle() {
-        return toRename.isEmpty() && toDelete.isEmpty() && offsets.get().logStart() <= checkpointedStart;
+    /** Whether {@link #markDeleted} has anything to do. Any thread. */
+    public boolean needsMarking() {
+        return !toRename.isEmpty() || view.get().logStart() > checkpointedStart;
     }
 
     private void runIfOnline(Runnable step) {

@@ -135,7 +135,9 @@ class LargeLogTest {
         world.log.advanceLogStart(3);
         world.checkpoint();
 
-        reopen().pendingDeletion().delete(0, true);
+        var deletion = reopen().pendingDeletion();
+        deletion.markDeleted(0);
+        deletion.deleteMarked(0, true);
 
         assertThat(world.log.logStart()).isEqualTo(3);
         assertThat(world.disk.list("p"))

@@ -152,6 +152,19 @@ class SegmentsPendingDeletionTest {
         assertThat(content()).hasSize(1);
     }
 
+    @Test
+    void segmentThatEmptyingRollsGetsNoIndexFile() {
+        var before = files(LogFileNames.INDEX);
+        log.advanceLogStart(log.logEnd());
+
+        sync(log);
+
+        assertThat(files(LogFileNames.INDEX)).isEqualTo(before);
+        disk.crash(new Random(1)); // before the checkpoint of the new start
+        restart();
+        assertThat(content()).hasSize(BATCHES);
+    }
+
     /** All steps of a deletion: advances the start, checkpoints it, renames the files and deletes them. */
     private void deleteBelow(long start) {
         log.advanceLogStart(start);

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,9 @@ final class CheckpointTable {
     private ByteBuffer rows = ByteBuffer.allocate(ROW_BYTES);
 
     private long generation;
+
+    /** What precedes the rows in the file. Null until this table has written it with a commit journal's state. */
+    private @Nullable ByteBuffer writtenHeader;
 
     CheckpointTable(CheckpointContents recovered) {
         generation = recovered.generation();
@@ -49,23 +53,34 @@ final class CheckpointTable {
 
     /** Writes the next generation. If that throws, this table is unchanged. */
     void write(DirectoryFile file, Map<PartitionId, LogOffsets> updates, @Nullable JournalState state) {
-        var before = new LinkedHashMap<PartitionId, LogOffsets>();
-        updates.keySet().forEach(partition -> before.put(partition, of(partition)));
-        updates.forEach(this::set);
         var header = new CheckpointContents(generation + 1, new TreeMap<>(), state).encode();
-        try {
-            file.replace(ByteBuffer.allocate(header.remaining() + end())
-                    .put(header)
-                    .put(rows.slice(0, end()))
-                    .flip());
-        } catch (RuntimeException e) {
-            before.forEach(this::set);
-            throw e;
-        }
+        file.replace(encode(header, updates));
+        updates.forEach(this::set);
+        writtenHeader = state == null ? null : header;
         generation++;
     }
 
-    private void set(PartitionId partition, LogOffsets offsets) {
+    boolean isAmendable() {
+        return writtenHeader != null;
+    }
+
+    /** The file's content with these updates, in the current generation. Does not apply them. */
+    ByteBuffer amended(Map<PartitionId, LogOffsets> updates) {
+        return encode(Objects.requireNonNull(writtenHeader), updates);
+    }
+
+    private ByteBuffer encode(ByteBuffer header, Map<PartitionId, LogOffsets> updates) {
+        var before = new LinkedHashMap<PartitionId, LogOffsets>();
+        updates.keySet().forEach(partition -> before.put(partition, of(partition)));
+        updates.forEach(this::set);
+        var content = ByteBuffer.allocate(header.remaining() + end())
+                .put(header.duplicate())
+                .put(rows.slice(0, end()));
+        before.forEach(this::set);
+        return content.flip();
+    }
+
+    void set(PartitionId partition, LogOffsets offsets) {
         if (offsets.equals(LogOffsets.NONE)) {
             remove(partition);
             return;

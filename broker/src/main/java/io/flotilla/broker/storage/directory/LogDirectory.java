@@ -442,11 +442,12 @@ public final class LogDirectory {
         var logs = open.nextInSweep(space.acceptsLeaderAppends() ? SWEEP_LOGS_MAX : Integer.MAX_VALUE);
         var deletions = logs.stream()
                 .map(PartitionLog::pendingDeletion)
-                .filter(deletion -> !deletion.isIdle())
+                .filter(SegmentsPendingDeletion::needsMarking)
                 .toList();
         deletions.forEach(SegmentsPendingDeletion::stage); // or each would rewrite the checkpoint
-        deletions.forEach(deletion -> deletion.delete(nowNanos, !space.acceptsLeaderAppends()));
+        deletions.forEach(deletion -> deletion.markDeleted(nowNanos));
         for (var log : logs) {
+            log.pendingDeletion().deleteMarked(nowNanos, !space.acceptsLeaderAppends());
             log.compaction().release(nowNanos);
             log.dropIdleIndexes(nowNanos);
             IndexRepair.repairKnown(log);

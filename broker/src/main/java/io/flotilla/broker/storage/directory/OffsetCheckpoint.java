@@ -10,6 +10,7 @@ import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.PartitionId;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -28,14 +29,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The durable offsets of a directory's logs: a periodic checkpoint file, plus a {@link FlushJournal} for flushes since.
  * Recovery thus knows every acknowledged flush and can tell corruption from a torn write. Shared by the loops, the
- * flusher and the checkpoint thread. The lock is held from reading offsets until they are written, so an older value
- * never overwrites a newer one.
+ * flusher and the checkpoint thread. {@code fileLock} is held from reading offsets until they are written, so an older
+ * value never overwrites a newer one.
  */
 public final class OffsetCheckpoint {
     public static final String FILE = "offsets";
 
     private final DirectoryFile file;
     private final @Nullable DiskException replayFailure;
+
+    /** Held while the file is replaced. Taken before this object's monitor, which every commit needs. */
+    private final Object fileLock = new Object();
 
     /** Guarded by this: the handles of open logs. Any other handle writes nothing. */
     private final Map<PartitionId, LogCheckpoint> openCheckpoints = new HashMap<>();
@@ -140,12 +144,12 @@ public final class OffsetCheckpoint {
                     return false;
                 }
                 boolean needsEntry = now > of(partition).recoveryPoint() || dirtySegment() != null;
-                if (needsEntry && !journal.add(contents.generation(), partition, now)) {
-                    return checkpointForDeletion(now);
+                if (!needsEntry || journal.add(contents.generation(), partition, now)) {
+                    contents.raise(partition, now);
+                    return true;
                 }
-                contents.raise(partition, now);
-                return true;
             }
+            return getExclusively(() -> isCurrent() && checkpointForDeletion(end.getAsLong()));
         }
 
         /** Segments are deleted only once flushed, so on a full disk that flush is recorded with the ballast. */
@@ -208,7 +212,7 @@ public final class OffsetCheckpoint {
 
         @Override
         public void lower(LogOffsets limit) {
-            synchronized (OffsetCheckpoint.this) {
+            runExclusively(() -> {
                 boolean synced = stagedLimits.remove(this) != null;
                 if (isCurrent() && (!lowered(of(partition), limit).equals(of(partition)) || dirtySegment() != null)) {
                     if (!synced) {
@@ -217,7 +221,7 @@ public final class OffsetCheckpoint {
                     stagedLimits.put(this, limit);
                     writeStaged();
                 }
-            }
+            });
         }
 
         @Override
@@ -231,21 +235,33 @@ public final class OffsetCheckpoint {
 
         @Override
         public void replace(Supplier<LogOffsets> now) {
-            replaceIf(now, next -> !next.equals(of(partition)));
+            runExclusively(() -> {
+                if (stageIf(now, next -> !next.equals(of(partition)))) {
+                    writeStaged();
+                }
+            });
         }
 
         @Override
         public void replaceStart(Supplier<LogOffsets> now) {
-            replaceIf(now, next -> next.logStart() != of(partition).logStart());
+            Predicate<LogOffsets> needed =
+                    next -> next.logStart() != of(partition).logStart();
+            if (stageIf(now, needed)) {
+                synchronized (fileLock) {
+                    if (stageIf(now, needed)) { // unless the previous write included it
+                        amendWithStaged();
+                    }
+                }
+            }
         }
 
-        private void replaceIf(Supplier<LogOffsets> now, Predicate<LogOffsets> needed) {
+        private boolean stageIf(Supplier<LogOffsets> now, Predicate<LogOffsets> needed) {
             synchronized (OffsetCheckpoint.this) {
                 stagedOffsets.remove(this);
                 if (isCurrent() && needed.test(merged(partition, now.get()))) {
                     stagedOffsets.put(this, now);
-                    writeStaged();
                 }
+                return stagedOffsets.containsKey(this);
             }
         }
 
@@ -258,22 +274,67 @@ public final class OffsetCheckpoint {
         }
     }
 
-    /** If the write fails, each log repeats its own change. */
-    private void writeStaged() {
-        var updates = new TreeMap<PartitionId, LogOffsets>();
-        var truncated = new TreeSet<PartitionId>();
+    /** Excludes both commits and other writes of the file. */
+    private <T> T getExclusively(Supplier<T> step) {
+        synchronized (fileLock) {
+            synchronized (this) {
+                return step.get();
+            }
+        }
+    }
+
+    private void runExclusively(Runnable step) {
+        synchronized (fileLock) {
+            synchronized (this) {
+                step.run();
+            }
+        }
+    }
+
+    /**
+     * Writes the staged offsets while commits continue. They lower no recovery point, so the file keeps its generation,
+     * and new journal entries apply to both its old and its new content. The caller holds {@code fileLock}.
+     */
+    private void amendWithStaged() {
+        Map<PartitionId, LogOffsets> updates;
+        ByteBuffer amended;
+        synchronized (this) {
+            if (!contents.isAmendable()) {
+                writeStaged();
+                return;
+            }
+            updates = takeStagedOffsets();
+            amended = contents.amended(updates);
+        }
+        syncJournalWithReserve(); // the rows cover journaled data
+        file.replace(amended);
+        synchronized (this) {
+            updates.forEach((partition, written) -> contents.set(partition, merged(partition, written)));
+        }
+    }
+
+    /** If their write fails, each log repeats its own change. */
+    private Map<PartitionId, LogOffsets> takeStagedOffsets() {
+        var updates = new LinkedHashMap<PartitionId, LogOffsets>();
         stagedOffsets.forEach((log, now) -> {
             if (log.isCurrent()) {
                 updates.put(log.partition, merged(log.partition, now.get()));
             }
         });
+        stagedOffsets.clear();
+        return updates;
+    }
+
+    private void writeStaged() {
+        var updates = takeStagedOffsets();
+        var truncated = new TreeSet<PartitionId>();
         stagedLimits.forEach((log, limit) -> {
             if (log.isCurrent()) {
                 updates.put(log.partition, lowered(updates.getOrDefault(log.partition, of(log.partition)), limit));
                 truncated.add(log.partition);
             }
         });
-        stagedOffsets.clear();
+
         stagedLimits.clear();
         write(updates, journalStateWithout(truncated));
     }
@@ -293,10 +354,10 @@ public final class OffsetCheckpoint {
                 changed.add(partition);
             }
         });
-        updateChanged(changed, logs);
+        runExclusively(() -> updateChanged(changed, logs));
     }
 
-    private synchronized void updateChanged(List<PartitionId> changed, Map<PartitionId, PartitionLog> logs) {
+    private void updateChanged(List<PartitionId> changed, Map<PartitionId, PartitionLog> logs) {
         var updates = new TreeMap<PartitionId, LogOffsets>();
         changed.forEach(partition -> {
             var log = logs.get(partition); // it may have been removed or replaced since
@@ -321,7 +382,7 @@ public final class OffsetCheckpoint {
     void forget(Collection<PartitionId> partitions) {
         var segments = retainDirtySegments();
         try {
-            remove(partitions);
+            runExclusively(() -> remove(partitions));
         } finally {
             segments.forEach(LogSegment::release); // without the lock, since freeing a deleted file is slow
         }
@@ -331,7 +392,7 @@ public final class OffsetCheckpoint {
         return journal instanceof CommitJournal commits ? commits.retainDirtySegments() : List.of();
     }
 
-    private synchronized void remove(Collection<PartitionId> partitions) {
+    private void remove(Collection<PartitionId> partitions) {
         var removed = new TreeMap<PartitionId, LogOffsets>();
         for (var partition : partitions) {
             openCheckpoints.remove(partition);
@@ -369,10 +430,10 @@ public final class OffsetCheckpoint {
             }
             trimJournal(aborted, false);
         }
-        replaceJournal(number);
+        runExclusively(() -> replaceJournal(number));
     }
 
-    private synchronized void replaceJournal(long number) {
+    private void replaceJournal(long number) {
         var old = journal;
         if (old instanceof CommitJournal commits && commits.hasDirtyLogs()) {
             return; // the trim was aborted
@@ -408,13 +469,13 @@ public final class OffsetCheckpoint {
         if (empty && !commits.holdsSpace()) {
             return;
         }
-        List<LogSegment> segments;
-        JournalState rolled;
-        synchronized (this) {
-            rolled = commits.prepareRoll();
-            write(Map.of(), rolled);
-            segments = commits.retainDirtySegments();
-        }
+        List<LogSegment> segments = new ArrayList<>();
+        JournalState rolled = getExclusively(() -> {
+            var state = commits.prepareRoll();
+            write(Map.of(), state);
+            segments.addAll(commits.retainDirtySegments());
+            return state;
+        });
         try {
             for (var dirty : segments) {
                 if (aborted.getAsBoolean()) {
@@ -425,11 +486,11 @@ public final class OffsetCheckpoint {
         } finally {
             segments.forEach(LogSegment::release);
         }
-        JournalState trimmed;
-        synchronized (this) {
-            trimmed = commits.trimmedState();
-            write(Map.of(), trimmed);
-        }
+        JournalState trimmed = getExclusively(() -> {
+            var state = commits.trimmedState();
+            write(Map.of(), state);
+            return state;
+        });
         long retired = trimmed.firstFile() - 1;
         if (keepSpace && !empty && CommitJournal.isPreallocated(retired)) {
             CommitJournal.recycle(file.disk(), retired, rolled.syncedBytesOf(retired));
@@ -458,7 +519,7 @@ public final class OffsetCheckpoint {
         contents.write(file, updates, state);
     }
 
-    synchronized void close() {
-        journal.close();
+    void close() {
+        runExclusively(() -> journal.close());
     }
 }

@@ -551,8 +551,8 @@ public final class LogSegment {
         }
     }
 
-    public synchronized boolean isMarkedDeleted() {
-        return markedDeleted;
+    public boolean isReleasedByLog() {
+        return releasedByLog;
     }
 
     /** Deletes the renamed file. Existing references stay readable. */

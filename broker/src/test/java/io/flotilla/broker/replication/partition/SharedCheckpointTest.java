@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +35,7 @@ class SharedCheckpointTest {
     private SimulatedDisk disk;
     private LogDirectory directory;
     private int checkpointWrites;
+    private Runnable duringWrite = () -> {};
 
     /** Each log gets four records, of which the last three are durable only in the commit journal. */
     private void fill(int logs) {
@@ -40,7 +43,10 @@ class SharedCheckpointTest {
         var counting = new ForwardingDisk(disk) {
             @Override
             public void rename(String from, String to) {
-                checkpointWrites += to.equals(OffsetCheckpoint.FILE) ? 1 : 0;
+                if (to.equals(OffsetCheckpoint.FILE)) {
+                    checkpointWrites++;
+                    duringWrite.run();
+                }
                 super.rename(from, to);
             }
         };
@@ -131,6 +137,52 @@ class SharedCheckpointTest {
 
         assertThat(checkpointWrites).isOne();
         assertThat(afterPowerLoss(1)).extracting(PartitionLog::logStart).containsOnly(4L);
+    }
+
+    @Test
+    void commitsDuringTheWriteOfADeletionDoNotWaitAndSurviveAPowerLoss() {
+        for (int seed = 0; seed < 40; seed++) {
+            duringWrite = () -> {};
+            fill(2);
+            if (seed % 2 == 0) {
+                directory.trimJournal();
+            }
+            var logs = List.copyOf(directory.openLogs().values());
+            int operations = seed / 2 % 4;
+            duringWrite = () -> {
+                for (PartitionLog log : logs) {
+                    log.appendAsLeader(Batches.at(1), 0, 1);
+                    CompletableFuture.runAsync(() -> directory.flusher().submit(log.beginCommit(), log::completeSync))
+                            .orTimeout(1, TimeUnit.MINUTES)
+                            .join();
+                }
+                disk.failPowerAfter(operations, () -> {});
+            };
+            logs.get(0).advanceLogStart(2);
+
+            var lost = catchThrowableOfType(
+                    PowerLostError.class, () -> logs.get(0).pendingDeletion().markDeleted(0));
+
+            var recovered = afterPowerLoss(seed);
+            assertThat(failures).isEmpty();
+            assertThat(recovered).extracting(PartitionLog::logEnd).containsOnly(5L);
+            assertThat(recovered.get(0).logStart()).isIn(lost == null ? List.of(2L) : List.of(0L, 2L));
+        }
+    }
+
+    @Test
+    void sweepWritesNothingForDeletionsThatBeginWhileItRuns() {
+        fill(50);
+        changeAll(SharedCheckpointTest::deletion); // leaves files to delete
+        var logs = List.copyOf(directory.openLogs().values());
+        logs.forEach(log -> log.appendAsLeader(Batches.at(1), 0, 1));
+        logs.get(0).advanceLogStart(5);
+        duringWrite = () -> logs.forEach(log -> log.advanceLogStart(5));
+        checkpointWrites = 0;
+
+        directory.releaseUnusedResources(0);
+
+        assertThat(checkpointWrites).isOne();
     }
 
     @Test
