@@ -161,16 +161,20 @@ public final class FileDisk implements Disk {
 
     @Override
     public void rename(String from, String to) {
+        var source = resolve(from);
+        var target = resolve(to);
+        boolean directory = Files.isDirectory(source);
+        if (directory && Files.exists(target)) {
+            throw new DiskException(Kind.ALREADY_EXISTS, target + " exists");
+        }
         try {
-            if (isDirectory(from) && exists(to)) {
-                throw new DiskException(Kind.ALREADY_EXISTS, resolve(to) + " exists");
-            }
             context.handles()
                     .change(
-                            List.of(resolve(from), resolve(to)),
-                            () -> Files.move(resolve(from), resolve(to), StandardCopyOption.ATOMIC_MOVE));
+                            List.of(source, target),
+                            directory,
+                            () -> Files.move(source, target, StandardCopyOption.ATOMIC_MOVE));
         } catch (IOException e) {
-            throw Failures.of("cannot rename " + resolve(from) + " to " + resolve(to), e);
+            throw Failures.of("cannot rename " + source + " to " + target, e);
         }
     }
 

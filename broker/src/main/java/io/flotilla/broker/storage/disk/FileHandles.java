@@ -1,14 +1,15 @@
 package io.flotilla.broker.storage.disk;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 
 /**
  * The unclosed files of one disk, by path. An evicted file is reopened by path, so before a path is renamed, replaced
@@ -19,16 +20,13 @@ final class FileHandles {
     /** Prefix of the links, in the disk's root. Each is deleted with its handle, or at the next start after a crash. */
     static final String LINK_PREFIX = ".in-use-";
 
-    /** Sorts before the name of any file of a log. */
-    private static final String FIRST_NAME = "!";
-
     private final Path root;
     private final AtomicLong links = new AtomicLong();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changeEnded = lock.newCondition();
 
-    /** Guarded by lock. Sorted by name, so that a directory's content is one key range. */
-    private final TreeMap<Path, List<ChannelFile>> byPath = new TreeMap<>();
+    /** The lists are immutable. Only additions take the lock, so that a loop that closes a file does not wait. */
+    private final Map<Path, List<ChannelFile>> byPath = new ConcurrentHashMap<>();
 
     /** Guarded by lock: paths being renamed or deleted. Only opens of these wait; deleting a segment can be slow. */
     private final List<Path> changing = new ArrayList<>();
@@ -49,27 +47,30 @@ final class FileHandles {
             while (!changing.isEmpty() && changing.stream().anyMatch(path::startsWith)) {
                 changeEnded.awaitUninterruptibly();
             }
-            byPath.computeIfAbsent(path, absent -> new ArrayList<>(1)).add(file);
+            byPath.merge(
+                    path,
+                    List.of(file),
+                    (old, added) -> Stream.concat(old.stream(), added.stream()).toList());
         } finally {
             lock.unlock();
         }
     }
 
     void remove(Path path, ChannelFile file) {
-        lock.lock();
-        try {
-            var files = byPath.get(path);
-            if (files != null && files.remove(file) && files.isEmpty()) {
-                byPath.remove(path);
-            }
-        } finally {
-            lock.unlock();
-        }
+        byPath.computeIfPresent(path, (unused, files) -> {
+            var rest = files.stream().filter(other -> other != file).toList();
+            return rest.isEmpty() ? null : rest;
+        });
     }
 
-    /** Runs a change of these files or directories; existing handles keep the files that they opened. */
+    /** Runs a change of these files or empty directories; existing handles keep the files that they opened. */
     void change(List<Path> paths, Change change) throws IOException {
-        var affected = beginChange(paths);
+        change(paths, false, change);
+    }
+
+    /** @param recursive whether it also moves the files below these paths; finding those visits every handle */
+    void change(List<Path> paths, boolean recursive, Change change) throws IOException {
+        var affected = beginChange(paths, recursive);
         try {
             for (var file : affected) {
                 file.detach(root.resolve(LINK_PREFIX + links.incrementAndGet()));
@@ -80,16 +81,21 @@ final class FileHandles {
         }
     }
 
-    private List<ChannelFile> beginChange(List<Path> paths) {
+    private List<ChannelFile> beginChange(List<Path> paths, boolean recursive) {
         lock.lock();
         try {
             changing.addAll(paths);
             var affected = new ArrayList<ChannelFile>();
             for (Path path : paths) {
-                affected.addAll(byPath.getOrDefault(path, List.of()));
-                byPath.subMap(path.resolve(FIRST_NAME), Path.of(path.toString() + (char) (File.separatorChar + 1)))
-                        .values()
-                        .forEach(affected::addAll);
+                if (recursive) {
+                    byPath.forEach((file, handles) -> {
+                        if (file.startsWith(path)) {
+                            affected.addAll(handles);
+                        }
+                    });
+                } else {
+                    affected.addAll(byPath.getOrDefault(path, List.of()));
+                }
             }
             return affected;
         } finally {

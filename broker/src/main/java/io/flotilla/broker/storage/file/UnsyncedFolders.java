@@ -2,14 +2,14 @@ package io.flotilla.broker.storage.file;
 
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks new log folders, so that one fsync of the log directory makes them all durable. Thread-safe. */
 public final class UnsyncedFolders {
     private final Disk disk;
 
-    /** Guarded by this. */
-    private long created;
+    private final AtomicLong created = new AtomicLong();
 
     /** Folders up to this sequence number are durable. Written under {@code syncLock}. */
     private volatile long durable;
@@ -25,9 +25,9 @@ public final class UnsyncedFolders {
     }
 
     /** Creates a folder if needed and returns its sequence number. */
-    synchronized long create(String name) {
+    long create(String name) {
         disk.createDirectory(name);
-        return ++created;
+        return created.incrementAndGet();
     }
 
     /** Fsyncs the directory unless the folder with this sequence number is already durable. */
@@ -40,7 +40,7 @@ public final class UnsyncedFolders {
                 throw failure;
             }
             if (number > durable) {
-                long covered = createdCount();
+                long covered = created.get();
                 try {
                     disk.syncDirectory("");
                 } catch (DiskException e) {
@@ -50,9 +50,5 @@ public final class UnsyncedFolders {
                 durable = covered;
             }
         }
-    }
-
-    private synchronized long createdCount() {
-        return created;
     }
 }
