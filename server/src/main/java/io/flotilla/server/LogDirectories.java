@@ -225,6 +225,7 @@ final class LogDirectories implements AutoCloseable {
                 workers,
                 recovery,
                 onFailure);
+        directory.flusher().limitBulkFlushes(Runtime.getRuntime().availableProcessors());
         directories.put(directory, recovery);
         for (String folder : directory.strayFolders()) {
             LOG.warn(

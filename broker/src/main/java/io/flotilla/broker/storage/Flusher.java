@@ -69,6 +69,11 @@ public final class Flusher {
         this.backgroundSyncs = new SyncQueue<>(segmentSyncs, 1, GROUP_LOGS_MAX, this::syncSegments);
     }
 
+    /** Bounds the concurrent flushes of new and emptied logs, which would otherwise take the CPU from the loops. */
+    public void limitBulkFlushes(int flushes) {
+        commitSyncs.limitBulk(flushes);
+    }
+
     public DirectoryHealth health() {
         return health;
     }

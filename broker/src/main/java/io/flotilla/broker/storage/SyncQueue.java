@@ -30,6 +30,12 @@ final class SyncQueue<T> {
     /** Guarded by this: drains that are scheduled or running. At least 1 while anything waits. */
     private int running;
 
+    /** Guarded by this: bulk flushes in progress. The drain that ends one takes the next. */
+    private int bulkRunning;
+
+    /** Guarded by this. */
+    private int bulkMax = Integer.MAX_VALUE;
+
     /** @param sync fsyncs a group of 1 to {@code groupMax} logs; must not throw */
     SyncQueue(Executor threads, int threadsMax, int groupMax, Consumer<List<T>> sync) {
         this.threads = threads;
@@ -38,10 +44,14 @@ final class SyncQueue<T> {
         this.sync = sync;
     }
 
+    synchronized void limitBulk(int flushes) {
+        bulkMax = flushes;
+    }
+
     void add(T flush, boolean isBulk) {
         synchronized (this) {
             (isBulk ? waitingBulk : waiting).add(flush);
-            if (running == threadsMax) {
+            if (running == threadsMax || (isBulk && bulkRunning >= bulkMax)) {
                 return;
             }
             running++;
@@ -50,21 +60,30 @@ final class SyncQueue<T> {
     }
 
     private void drain() {
-        for (var group = take(); !group.isEmpty(); group = take()) {
+        for (var group = take(0); !group.flushes().isEmpty(); group = take(group.bulk())) {
             Workers.handOff(); // or the previous group's commit would wait for this group
-            sync.accept(group);
+            sync.accept(group.flushes());
         }
     }
 
-    private synchronized List<T> take() {
+    private record Group<T>(List<T> flushes, int bulk) {}
+
+    private synchronized Group<T> take(int bulkEnded) {
+        bulkRunning -= bulkEnded;
+        int before = bulkRunning;
         var group = new ArrayList<T>(groupMax);
-        while (group.size() < groupMax && !(waiting.isEmpty() && waitingBulk.isEmpty())) {
-            tookBulk = !waitingBulk.isEmpty() && (waiting.isEmpty() || !tookBulk);
+        while (group.size() < groupMax && (!waiting.isEmpty() || mayTakeBulk())) {
+            tookBulk = mayTakeBulk() && (waiting.isEmpty() || !tookBulk);
+            bulkRunning += tookBulk ? 1 : 0;
             group.add((tookBulk ? waitingBulk : waiting).remove());
         }
         if (group.isEmpty()) {
             running--;
         }
-        return group;
+        return new Group<>(group, bulkRunning - before);
+    }
+
+    private boolean mayTakeBulk() {
+        return !waitingBulk.isEmpty() && bulkRunning < bulkMax;
     }
 }
