@@ -20,6 +20,9 @@ public interface Loop {
     /** Enqueues a slow task. Each iteration runs only a few, so other tasks overtake them. Loop thread only. */
     void executeLater(Runnable task);
 
+    /** Bounds the leaders' first appends that are not committed yet. Loop thread only. */
+    TaskWindow firstAppends();
+
     /** Calls the member at the end of the current iteration. Loop thread only. */
     void markDirty(LoopMember member);
 

@@ -47,6 +47,8 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     /** Members that need ticks. Loop thread only. */
     private final Set<LoopMember> ticking = new LinkedHashSet<>();
 
+    private final TaskWindow firstAppends = new TaskWindow(this);
+
     private long nextTickNanos;
 
     /** Whether a tick is scheduled on the timer. Loop thread only. */
@@ -111,6 +113,11 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     @Override
     public void executeLater(Runnable task) {
         later.add(task);
+    }
+
+    @Override
+    public TaskWindow firstAppends() {
+        return firstAppends;
     }
 
     private void enqueue(Runnable task) {

@@ -44,6 +44,7 @@ import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.ShareRetention;
 import io.flotilla.broker.storage.directory.PausedLog;
 import io.flotilla.broker.storage.directory.SpaceUse;
+import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.broker.storage.producer.ActiveProducer;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.LogCorruption;
@@ -119,6 +120,9 @@ public final class Partition implements FollowerPartition {
 
     /** Tasks are deferred behind the first append; see {@link #runOrDeferAppend}. */
     private boolean yielding;
+
+    /** This leader's task in {@link Loop#firstAppends}, if any. */
+    private @Nullable Runnable firstAppend;
 
     public Partition(PartitionConfig config, PartitionTopicConfig bounds) {
         this.loop = config.loop();
@@ -616,6 +620,7 @@ public final class Partition implements FollowerPartition {
     }
 
     private void publishCommittedLog() {
+        maybeEndFirstAppend();
         if (role instanceof LeaderReplica && !isPaused()) {
             publisher().publish(log(), role.highWatermark(), role.leaderEpoch());
         } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && !isPaused()) {
@@ -754,7 +759,12 @@ public final class Partition implements FollowerPartition {
     }
 
     private void execute(Runnable task) {
-        loop.execute(() -> runOrDefer(task));
+        loop.execute(() -> {
+            if (firstAppend != null) { // a role change or a follower must not wait for other partitions to commit
+                loop.firstAppends().start(firstAppend);
+            }
+            runOrDefer(task);
+        });
     }
 
     private void submit(ResultCallback<?> callback, Runnable request) {
@@ -767,16 +777,39 @@ public final class Partition implements FollowerPartition {
         return !deferredFull && loop.offer(() -> runOrDefer(request));
     }
 
-    /** A log's first append creates its files. Thousands of those must not delay the loop's other partitions. */
+    /**
+     * A log's first append creates its files. Thousands of those must not delay the loop's other partitions, nor get so
+     * far ahead of the followers that these leave the ISR.
+     */
     private void runOrDeferAppend(Runnable task) {
         if (!isDeferring() && log().logEnd() == 0) {
             yielding = true;
-            loop.executeLater(() -> {
+            Runnable resume = () -> {
                 yielding = false;
                 runDeferred();
-            });
+            };
+            if (role instanceof LeaderReplica && firstAppend == null && !LogFolder.isInternal(log().folder())) {
+                firstAppend = resume;
+                loop.firstAppends().add(resume);
+            } else {
+                loop.executeLater(resume);
+            }
         }
         runOrDefer(task);
+    }
+
+    private void maybeEndFirstAppend() {
+        if (firstAppend == null || yielding) {
+            return;
+        }
+        boolean committing = role instanceof LeaderReplica leader
+                && leader.highWatermark() == 0
+                && log().logEnd() > 0
+                && !leader.state().committed().belowMinIsr();
+        if (!committing) {
+            loop.firstAppends().end(firstAppend);
+            firstAppend = null;
+        }
     }
 
     private boolean isDeferring() {
