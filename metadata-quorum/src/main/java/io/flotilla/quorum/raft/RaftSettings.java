@@ -56,9 +56,9 @@ final class RaftSettings {
         Log.setLogMetadataEnabled(properties, false);
         // The default waits 1 ms between two appends to the same follower.
         Log.Appender.setWaitTimeMin(properties, TimeDuration.valueOf(0, TimeUnit.MILLISECONDS));
-        // A returning follower hears from the leader within 100 ms, or 1 s after a long outage. With the default of up
-        // to 5 s it would start elections, and any majority that needs it would stall.
-        Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms,100, 1s,1000");
+        // A returning follower waits out the leader's backoff, by default up to 5 s. Meanwhile it starts elections, its
+        // broker stays fenced, and any majority that needs it stalls. After the last count, Ratis stops backing off.
+        Log.Appender.setRetryPolicy(properties, "1ms,10, 100ms," + Integer.MAX_VALUE);
         Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(RaftConfig.APPENDER_BYTES_MAX));
         // Ratis keeps the open segment and two closed ones on the heap, where small entries take several times their
         // size.

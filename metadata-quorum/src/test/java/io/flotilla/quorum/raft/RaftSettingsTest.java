@@ -9,11 +9,14 @@ import io.flotilla.quorum.raft.config.Voter;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.retry.RetryPolicy;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pins every setting that safety or the failover goals depend on, by the name under which Ratis reads it. */
 class RaftSettingsTest {
@@ -51,6 +54,16 @@ class RaftSettingsTest {
     @Test
     void preVotesAreOnSoThatAReturningNodeDisturbsNoLeader() {
         assertThat(RaftServerConfigKeys.LeaderElection.preVote(properties())).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {50, 500, 5_000, 1_000_000_000})
+    void leaderBacksOffBrieflyHoweverLongAFollowerIsDown(int errors) {
+        RetryPolicy policy = RetryPolicy.parse(RaftServerConfigKeys.Log.Appender.retryPolicy(properties()));
+
+        long sleepMs = policy.handleAttemptFailure(() -> errors).getSleepTime().toLong(TimeUnit.MILLISECONDS);
+
+        assertThat(sleepMs).isBetween(50L, 150L);
     }
 
     /** A lagging follower then gets a snapshot instead. */
