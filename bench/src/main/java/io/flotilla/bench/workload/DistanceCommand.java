@@ -5,6 +5,7 @@ import io.flotilla.bench.load.LoadClients;
 import io.flotilla.bench.workload.DistanceLoad.Row;
 import java.io.IOException;
 import java.net.NetworkInterface;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -60,6 +61,7 @@ public final class DistanceCommand implements Callable<Integer> {
             try (DistanceLoad load =
                     new DistanceLoad(cluster, spec.commandLine().getOut())) {
                 load.writeBacklog();
+                load.requireNear(Duration.ofMillis(roundTripMs));
                 double tcp = load.plainTcp();
                 print("plain TCP with a round trip of %d ms: %.1f MB/s", roundTripMs, tcp);
                 Map<Row, Double> delayed = new EnumMap<>(Row.class);
@@ -101,7 +103,8 @@ public final class DistanceCommand implements Callable<Integer> {
     private Process startDelay(Cluster cluster) throws IOException {
         String port = cluster.bootstrap().split("[:,]", -1)[1];
         List<String> command = new ArrayList<>(List.of("python3", delayScript, Double.toString(roundTripMs / 2.0)));
-        command.addAll(List.of("-p", "tcp", "!", "--sport", port, "!", "--dport", port));
+        // Two matches: within one, iptables-nft 1.8.9 exempts a packet only if both of its ports are this one.
+        command.addAll(List.of("-p", "tcp", "-m", "tcp", "!", "--sport", port, "-m", "tcp", "!", "--dport", port));
         Process script = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

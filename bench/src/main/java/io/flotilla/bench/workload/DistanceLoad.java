@@ -10,6 +10,7 @@ import io.flotilla.bench.rpc.StubReader;
 import io.flotilla.client.Admin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
@@ -86,6 +87,19 @@ final class DistanceLoad implements AutoCloseable {
                 BACKLOG, Map.of("batch.size", "131072", "acks", "1", "max.in.flight.requests.per.connection", "64"))) {
             send(producer, BACKLOG_BYTES);
         }
+    }
+
+    /** Fails if the clients' connections to node 1 are delayed too, which would double the distance of some rows. */
+    void requireNear(Duration roundTrip) throws IOException {
+        Endpoint node = Endpoint.parse(near);
+        for (int attempt = 0; attempt < 20; attempt++) {
+            long startNanos = clock.nanos();
+            new Socket(node.host(), node.port()).close();
+            if (clock.nanos() - startNanos < roundTrip.toNanos()) {
+                return;
+            }
+        }
+        throw new IOException("connections to " + near + " are delayed, although the iptables rule exempts them");
     }
 
     /** In MB/s, with the kernel's default buffers. */
