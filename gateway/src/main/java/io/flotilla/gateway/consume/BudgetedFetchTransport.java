@@ -220,7 +220,8 @@ final class BudgetedFetchTransport implements FetchTransport {
                         bytesMax,
                         new MaxWait(1, waitMs),
                         (int) Math.max(1, lease.bytes()),
-                        command.rack()));
+                        command.rack(),
+                        false));
     }
 
     /** Replaces a fetch of the same partition, which the fetcher has abandoned after a seek or a leader change. */

@@ -49,7 +49,7 @@ class BudgetedFetchTransportTest implements FetchTransport, FetchTransport.Strea
         int bytes = BudgetedFetchTransport.distantFetchBytes(memory);
         FetchStream stream = transport.open(leader, this);
         for (int id = 0; id < 2; id++) { // the first is always a small poll
-            stream.send(new FetchCommand(id, where, 0, bytes, new MaxWait(1, 0), MESSAGE_BYTES_MAX, ""));
+            stream.send(new FetchCommand(id, where, 0, bytes, new MaxWait(1, 0), MESSAGE_BYTES_MAX, "", false));
         }
         transport.advance(clock.nanos(), true, 0);
     }

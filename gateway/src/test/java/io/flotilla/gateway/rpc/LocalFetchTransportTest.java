@@ -179,7 +179,8 @@ class LocalFetchTransportTest implements FetchTransport.StreamListener, LastCont
                 leasedBytes,
                 new FetchTransport.MaxWait(1, 0),
                 leasedBytes,
-                ""));
+                "",
+                false));
     }
 
     private void settle() {

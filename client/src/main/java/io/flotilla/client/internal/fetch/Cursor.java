@@ -48,6 +48,13 @@ final class Cursor {
     @Nullable
     InFlightFetch flight;
 
+    /** Where the broker expects the response to that fetch to end; NO_OFFSET if unknown, or already fetched from. */
+    long announcedOffset = NO_OFFSET;
+
+    /** The fetch from the announced offset. It counts only if the response before it does end there. */
+    @Nullable
+    InFlightFetch pipelined;
+
     /** The number of failed requests, which selects the replica to try when the partition has no leader. */
     int failedAttempts;
     /** The storage errors logged since the last successful fetch. */
@@ -66,9 +73,6 @@ final class Cursor {
 
     /** Fetched and not yet consumed. */
     long bufferedBytes;
-
-    /** The maximum size of the response to the fetch in flight. */
-    int readBytes;
 
     final FetchSize fetchSize = new FetchSize();
 
@@ -92,6 +96,18 @@ final class Cursor {
         this.partition = partition;
         this.generation = generation;
         this.offset = offset;
+    }
+
+    /** Stops waiting for the fetches in flight. Their responses are discarded. */
+    void clearFetches() {
+        flight = null;
+        pipelined = null;
+        announcedOffset = NO_OFFSET;
+    }
+
+    /** The maximum size of the responses to the fetches in flight. */
+    long reservedBytes() {
+        return (flight == null ? 0L : flight.bytesMax()) + (pipelined == null ? 0 : pipelined.bytesMax());
     }
 
     /** Whether a request is in flight or the partition has failed. */

@@ -32,7 +32,14 @@ final class FetchLinks {
     private long nextCorrelationId = 1;
 
     /** A fetch in flight. Its cursor may have abandoned it. */
-    record InFlightFetch(Cursor cursor, Location where, int brokerId, long sentNanos) {
+    record InFlightFetch(
+            long correlationId,
+            Cursor cursor,
+            Location where,
+            int brokerId,
+            long offset,
+            int bytesMax,
+            long sentNanos) {
         boolean isToFollower() {
             return brokerId != where.leader().id();
         }
@@ -40,6 +47,8 @@ final class FetchLinks {
 
     /** Receives the outcome of each fetch. */
     interface Listener {
+        void onNextOffset(InFlightFetch flight, long nextOffset);
+
         void onResponse(InFlightFetch flight, FetchResult response);
 
         void broken(InFlightFetch flight, FlotillaError error);
@@ -95,6 +104,14 @@ final class FetchLinks {
         }
 
         @Override
+        public void onNextOffset(long correlationId, long nextOffset) {
+            InFlightFetch flight = flights.get(correlationId);
+            if (flight != null) {
+                listener.onNextOffset(flight, nextOffset);
+            }
+        }
+
+        @Override
         public void onResponse(FetchResult response) {
             link.backoff.reset();
             InFlightFetch flight = flights.remove(response.correlationId());
@@ -124,18 +141,19 @@ final class FetchLinks {
 
     /** Sends a fetch to a replica. Returns null during the reconnect backoff. */
     @Nullable
-    InFlightFetch read(Cursor cursor, Location where, BrokerNode replica, long now) {
+    InFlightFetch read(Cursor cursor, Location where, BrokerNode replica, long offset, int bytesMax, long now) {
         PooledStream pooled = link(replica).streamWithCapacity(now);
         FetchStream stream = pooled == null ? null : pooled.stream;
         if (pooled == null || stream == null) {
             return null;
         }
         long id = nextCorrelationId++;
-        InFlightFetch flight = new InFlightFetch(cursor, where, replica.id(), now);
+        InFlightFetch flight = new InFlightFetch(id, cursor, where, replica.id(), offset, bytesMax, now);
         pooled.flights.put(id, flight);
         String rack = cursor.readReplica.maySendRack(now) ? settings.rack() : "";
+        boolean grown = bytesMax > settings.sizes().readMax();
         stream.send(new FetchCommand(
-                id, where, cursor.offset, cursor.readBytes, maxWait(cursor), FetchTransport.MESSAGE_BYTES_MAX, rack));
+                id, where, offset, bytesMax, maxWait(cursor), FetchTransport.MESSAGE_BYTES_MAX, rack, grown));
         return flight;
     }
 

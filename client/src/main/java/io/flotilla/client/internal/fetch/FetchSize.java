@@ -3,8 +3,8 @@ package io.flotilla.client.internal.fetch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The size of one partition's fetches. A partition has one fetch in flight, so only larger ones can fill the link to a
- * distant broker. From a near broker, they would only cost memory. Owned by the client's loop.
+ * The size of one partition's fetches. A partition has at most two in flight, so only larger ones can fill the link to
+ * a distant broker. From a near broker, they would only cost memory. Owned by the client's loop.
  */
 final class FetchSize {
     /** A broker that has once responded within this time is near. */
@@ -21,11 +21,15 @@ final class FetchSize {
     private int brokerId = -1;
     private boolean near;
     private int doublings;
-    private int responses;
+    private int fetches;
 
     /** The size of the next fetch, given the smallest one. */
     long bytes(int smallest) {
-        return near || responses % PROBE_INTERVAL == 0 ? smallest : (long) smallest << doublings;
+        return near || (fetches + 1) % PROBE_INTERVAL == 0 ? smallest : (long) smallest << doublings;
+    }
+
+    void onSent() {
+        fetches++;
     }
 
     /** @param starved whether the application had consumed all earlier responses, and the broker has more records */
@@ -34,7 +38,6 @@ final class FetchSize {
             reset();
             brokerId = fromBrokerId;
         }
-        responses++;
         near |= tookNanos < NEAR_NANOS;
         if (tookNanos > SLOW_NANOS) {
             doublings = Math.max(0, doublings - 1);

@@ -27,6 +27,8 @@ public interface FetchTransport {
     /**
      * One fetch. {@code bytesMax} limits the response except for its first batch, which fails with MESSAGE_TOO_LARGE if
      * it exceeds {@code messageBytesMax}. With an empty {@code rack}, only the leader serves it.
+     *
+     * @param announceNextOffset lets the broker cause a call of {@link StreamListener#onNextOffset}
      */
     record FetchCommand(
             long correlationId,
@@ -35,7 +37,8 @@ public interface FetchTransport {
             int bytesMax,
             MaxWait maxWait,
             int messageBytesMax,
-            String rack) {}
+            String rack,
+            boolean announceNextOffset) {}
 
     /** The broker waits up to {@code waitMsMax} for {@code bytesMin} to be available. */
     record MaxWait(int bytesMin, int waitMsMax) {
@@ -103,6 +106,9 @@ public interface FetchTransport {
 
     /** Receives a stream's responses. */
     interface StreamListener {
+        /** A response that has yet to arrive is expected to end at this offset, and more records follow it. */
+        default void onNextOffset(long correlationId, long nextOffset) {}
+
         void onResponse(FetchResult response);
 
         void broken(FlotillaError error);

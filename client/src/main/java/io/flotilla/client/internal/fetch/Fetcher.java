@@ -211,16 +211,17 @@ public final class Fetcher implements FetchLinks.Listener {
     }
 
     private long advance(Cursor cursor, long now) {
-        ClusterView view = metadata.view();
-        if (cursor.failed || (cursor.flight != null && cursor.locatedIn == view)) { // the common case
-            return NEVER;
-        }
         if (cursor.completed != null) {
             cursor.fetchSize.onResponse(
                     cursor.completed.brokerId(),
                     now - cursor.completed.sentNanos(),
                     cursor.starved && !cursor.caughtUp);
             cursor.completed = null;
+        }
+        ClusterView view = metadata.view();
+        boolean waiting = cursor.flight != null && cursor.announcedOffset == Cursor.NO_OFFSET;
+        if (cursor.failed || (waiting && cursor.locatedIn == view)) { // the common case
+            return NEVER;
         }
         bind(cursor);
         Location where = view.locate(cursor.partition, cursor.failedAttempts);
@@ -234,8 +235,11 @@ public final class Fetcher implements FetchLinks.Listener {
         if (flight != null
                 && (where.leaderEpoch() > flight.where().leaderEpoch()
                         || (flight.isToFollower() && flight.brokerId() != replica.id()))) {
-            cursor.flight = null;
+            cursor.clearFetches();
             cursor.notBeforeNanos = Long.MIN_VALUE;
+        } else if (flight != null && flight.brokerId() == replica.id() && mayPipeline(cursor)) {
+            cursor.pipelined = send(cursor, flight.where(), replica, cursor.announcedOffset, now);
+            cursor.announcedOffset = Cursor.NO_OFFSET;
         }
         if (cursor.pauseNanos > 0) {
             cursor.notBeforeNanos = now + cursor.pauseNanos;
@@ -289,7 +293,7 @@ public final class Fetcher implements FetchLinks.Listener {
     private long committedBytes() {
         long bytes = 0;
         for (Cursor cursor : cursors.values()) {
-            bytes += cursor.bufferedBytes + (cursor.flight == null ? 0 : cursor.readBytes);
+            bytes += cursor.bufferedBytes + cursor.reservedBytes();
         }
         return bytes;
     }
@@ -313,12 +317,26 @@ public final class Fetcher implements FetchLinks.Listener {
         return ownRoom && (committed == 0 || committed + readBytes(cursor) <= sizes.bufferMax());
     }
 
+    /** A fetch of the smallest size is sent alone, since {@link FetchSize} takes its duration for the distance. */
+    private boolean mayPipeline(Cursor cursor) {
+        return cursor.announcedOffset != Cursor.NO_OFFSET
+                && !cursor.paused
+                && readBytes(cursor) > settings.sizes().readMax()
+                && hasRoom(cursor);
+    }
+
+    private @Nullable InFlightFetch send(Cursor cursor, Location where, BrokerNode replica, long offset, long now) {
+        InFlightFetch sent = links.read(cursor, where, replica, offset, readBytes(cursor), now);
+        if (sent != null) {
+            committed += sent.bytesMax();
+            cursor.fetchSize.onSent();
+        }
+        return sent;
+    }
+
     private long fetch(Cursor cursor, Location where, BrokerNode replica, long now) {
-        cursor.readBytes = readBytes(cursor);
-        cursor.flight = links.read(cursor, where, replica, now);
-        if (cursor.flight != null) {
-            committed += cursor.readBytes;
-        } else {
+        cursor.flight = send(cursor, where, replica, cursor.offset, now);
+        if (cursor.flight == null) {
             leaderMissing = true;
             return links.pauseLeftNanos(replica, now);
         }
@@ -337,12 +355,21 @@ public final class Fetcher implements FetchLinks.Listener {
     }
 
     @Override
+    public void onNextOffset(InFlightFetch flight, long nextOffset) {
+        Cursor cursor = flight.cursor();
+        if (flight.equals(cursor.flight) && cursor.pipelined == null) {
+            cursor.announcedOffset = nextOffset;
+        }
+    }
+
+    @Override
     public void onResponse(InFlightFetch flight, FetchResult response) {
-        Cursor cursor = owner(flight);
+        Cursor cursor = complete(flight);
         if (cursor == null) {
             return;
         }
-        cursor.flight = null;
+        InFlightFetch next = cursor.pipelined;
+        cursor.clearFetches();
         FlotillaError error = response.error();
         if (error != null) {
             rejected(cursor, flight, error);
@@ -359,6 +386,7 @@ public final class Fetcher implements FetchLinks.Listener {
             cursor.completed = flight;
             cursor.starved = cursor.bufferedBytes == 0;
             positions.accept(cursor, response);
+            cursor.flight = next != null && next.offset() == cursor.offset ? next : null;
         } else if (response.preferredReadReplica() >= 0) {
             cursor.readReplica.onRedirect(
                     response.preferredReadReplica(), flight.where().leaderEpoch());
@@ -390,9 +418,9 @@ public final class Fetcher implements FetchLinks.Listener {
 
     @Override
     public void broken(InFlightFetch flight, FlotillaError error) {
-        Cursor cursor = owner(flight);
+        Cursor cursor = complete(flight);
         if (cursor != null) {
-            cursor.flight = null;
+            cursor.clearFetches();
             cursor.failedAttempts++;
             cursor.fetchSize.reset();
             if (flight.isToFollower()) {
@@ -401,9 +429,13 @@ public final class Fetcher implements FetchLinks.Listener {
         }
     }
 
-    /** The cursor that is waiting for this fetch; null if it abandoned the fetch. */
-    private static @Nullable Cursor owner(InFlightFetch flight) {
-        return flight.cursor().flight == flight ? flight.cursor() : null;
+    /** Returns the cursor that is waiting for this fetch; null if it was abandoned, or overtook the fetch before it. */
+    private static @Nullable Cursor complete(InFlightFetch flight) {
+        Cursor cursor = flight.cursor();
+        if (flight.equals(cursor.pipelined)) {
+            cursor.pipelined = null;
+        }
+        return flight.equals(cursor.flight) ? cursor : null;
     }
 
     private void report(Cursor cursor, FetchEvent event) {

@@ -21,13 +21,13 @@ import org.slf4j.LoggerFactory;
  * a bad CRC is dropped and fetched again with the broker's check enabled, so that the broker finds and repairs the
  * corruption (R19). Called by the client's loop.
  */
-final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Receiver<FetchResult> {
+final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Receiver<Runnable> {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcFetchStream.class);
 
     private final StreamListener listener;
     private final boolean checkCrcs;
     private final IsolationLevel isolation;
-    private final BidiCall<FetchRequest, FetchFrame, FetchResult> call;
+    private final BidiCall<FetchRequest, FetchFrame, Runnable> call;
 
     /** The fetches in flight that the broker need not verify, by correlation id. */
     private final Map<Long, FetchCommand> unverified = new HashMap<>();
@@ -36,7 +36,17 @@ final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Rece
         this.isolation = isolation;
         this.listener = listener;
         this.checkCrcs = checkCrcs;
-        this.call = BidiCall.open(target, HotMethods.FETCH, this::response, this);
+        this.call = BidiCall.open(target, HotMethods.FETCH, this::translate, this);
+    }
+
+    /** Returns the task that handles a message on the client's loop. */
+    private Runnable translate(FetchFrame frame) {
+        FetchResponse fields = frame.fields();
+        if (fields.hasAnnouncedNextOffset()) {
+            return () -> listener.onNextOffset(fields.getCorrelationId(), fields.getAnnouncedNextOffset());
+        }
+        FetchResult response = response(frame);
+        return () -> onResponse(response);
     }
 
     /** Checks CRCs on Netty's event loop, while the received bytes are still in the CPU cache. */
@@ -62,7 +72,11 @@ final class GrpcFetchStream implements FetchTransport.FetchStream, BidiCall.Rece
     }
 
     @Override
-    public void received(FetchResult response) {
+    public void received(Runnable handler) {
+        handler.run();
+    }
+
+    private void onResponse(FetchResult response) {
         FetchCommand command = unverified.remove(response.correlationId());
         if (command == null || response.checked()) {
             listener.onResponse(response);

@@ -66,6 +66,7 @@ public final class GrpcFetchTransport implements FetchTransport {
                 .setAcceptKafkaEncoding(true)
                 .setClientChecksCrcs(clientChecksCrcs)
                 .setRack(command.rack())
+                .setAnnounceNextOffset(command.announceNextOffset())
                 .setIsolationLevel(isolation)
                 .build();
     }

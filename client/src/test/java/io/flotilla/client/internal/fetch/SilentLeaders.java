@@ -58,6 +58,11 @@ final class SilentLeaders implements FetchTransport {
         stream.onResponse(new FetchResult(read.correlationId(), ByteBuffer.allocate(0), 0, error));
     }
 
+    /** The listener of the stream that was opened last. */
+    StreamListener stream() {
+        return stream;
+    }
+
     List<FetchCommand> reads() {
         return reads;
     }

@@ -218,7 +218,7 @@ public final class FetchApi {
         return Math.max(1, orDefault(request.getMaxMessageBytes(), MESSAGE_BYTES_DEFAULT) - FIELDS_BYTES_MAX);
     }
 
-    static boolean isReadCommitted(IsolationLevel level) {
+    public static boolean isReadCommitted(IsolationLevel level) {
         return level != IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED;
     }
 

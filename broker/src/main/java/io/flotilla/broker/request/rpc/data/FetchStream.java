@@ -175,6 +175,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
     @Override
     public void onWritten(BatchesResponse response) {
+        if (((FetchResponse) response.fields()).hasAnnouncedNextOffset()) {
+            return; // the request is still in flight
+        }
         path.events().onSent(response.batches().sizeBytes());
         call.request(1);
         requests.onResponse();
@@ -209,6 +212,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     private final class PendingFetch implements FetchApi.Callback {
         private final long correlationId;
         private final boolean clientChecksCrcs;
+        private final boolean announcesNextOffset;
+        private final boolean readCommitted;
         private final long number;
         private final long arrivedNanos;
         private final BatchConversion conversion;
@@ -219,6 +224,8 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
             this.conversion = conversion;
             this.correlationId = request.getCorrelationId();
             this.clientChecksCrcs = request.getClientChecksCrcs();
+            this.announcesNextOffset = request.getAnnounceNextOffset();
+            this.readCommitted = FetchApi.isReadCommitted(request.getIsolationLevel());
             this.number = number;
             this.arrivedNanos = arrivedNanos;
         }
@@ -240,7 +247,22 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
         @Override
         public void onResult(FetchResult response) {
-            respond(new BatchesResponse(toResponse(correlationId, response), batchesOf(response.records())));
+            RegionBytes batches = batchesOf(response.records());
+            if (announcesNextOffset && !(batches instanceof ConvertedRegion)) { // a conversion may end early
+                announceNextOffset(response);
+            }
+            respond(new BatchesResponse(toResponse(correlationId, response), batches));
+        }
+
+        private void announceNextOffset(FetchResult response) {
+            LogSlice slice = response.records();
+            long endOffset = readCommitted ? response.lastStableOffset() : response.highWatermark();
+            if (!slice.isEmpty() && slice.nextOffset() < endOffset) {
+                responses.enqueue(BatchesResponse.of(FetchResponse.newBuilder()
+                        .setCorrelationId(correlationId)
+                        .setAnnouncedNextOffset(slice.nextOffset())
+                        .build()));
+            }
         }
 
         private RegionBytes batchesOf(LogSlice slice) {

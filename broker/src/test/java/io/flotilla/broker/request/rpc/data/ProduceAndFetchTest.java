@@ -83,6 +83,30 @@ class ProduceAndFetchTest {
     }
 
     @Test
+    void nextOffsetIsAnnouncedBeforeAResponseThatMoreRecordsFollow() throws Exception {
+        produce.send(request(1, StubBatches.of("a", "b"), StubBatches.of("c")));
+        produce.next();
+        FetchRequest.Builder oneBatch =
+                fetchFrom(0).setCorrelationId(9).setMaxBytes(1).setAnnounceNextOffset(true);
+        fetch.send(oneBatch.build());
+        assertThat(fetch.next().getBatchesCount())
+                .as("a response that may need conversion")
+                .isEqualTo(1);
+        fetch.send(oneBatch.setAcceptKafkaEncoding(true).setOffset(2).build());
+        assertThat(StubBatches.payloads(fetch.next().getBatchesList())).containsExactly("c");
+
+        fetch.send(oneBatch.setOffset(0).build());
+        fetch.finish();
+        assertThat(fetch.next())
+                .isEqualTo(FetchResponse.newBuilder()
+                        .setCorrelationId(9)
+                        .setAnnouncedNextOffset(2)
+                        .build());
+        assertThat(StubBatches.payloads(fetch.next().getBatchesList())).containsExactly("a", "b");
+        assertThat(fetch.end().isOk()).isTrue();
+    }
+
+    @Test
     void requestsOfAStreamAreAppendedInTheirOrder() {
         int requests = 500;
         for (int i = 0; i < requests; i++) {
