@@ -176,7 +176,9 @@ final class BudgetedFetchTransport implements FetchTransport {
             int wantedBytes = fetch.stream().broker.equals(self)
                     ? FETCH_BYTES
                     : fetch.command().bytesMax();
-            long heldBytesMax = contended ? CONTENDED_FETCH_BYTES : Math.max(PREFETCH_BYTES, wantedBytes + 1);
+            long heldBytesMax = contended
+                    ? CONTENDED_FETCH_BYTES
+                    : Math.max(PREFETCH_BYTES, wantedBytes + RESPONSE_OVERHEAD_BYTES + 1);
             if (nextLease == null && demand && heldBytes < heldBytesMax) {
                 nextLease = memory.fetches().acquire(fetch.leaseBytes(), wake);
             }
@@ -186,6 +188,9 @@ final class BudgetedFetchTransport implements FetchTransport {
             Lease lease = nextLease;
             nextLease = null;
             fetches.remove();
+            if (heldBytes > bufferedBytes) { // two pipelined fetches take no more of the pool than one alone
+                wantedBytes = Math.min(wantedBytes, distantFetchBytes(memory) / 2);
+            }
             int bytesMax = contended ? CONTENDED_FETCH_BYTES : grow(lease, wantedBytes);
             heldBytes += lease.bytes();
             transmit(fetch, lease, bytesMax, 0);
@@ -221,7 +226,7 @@ final class BudgetedFetchTransport implements FetchTransport {
                         new MaxWait(1, waitMs),
                         (int) Math.max(1, lease.bytes()),
                         command.rack(),
-                        false));
+                        bytesMax > FETCH_BYTES));
     }
 
     /** Replaces a fetch of the same partition, which the fetcher has abandoned after a seek or a leader change. */
@@ -303,6 +308,11 @@ final class BudgetedFetchTransport implements FetchTransport {
             Lease lease = memory.polls().emptyLease();
             lease.tryResize(POLL_BYTES);
             transmit(new Fetch(this, command, 0), lease, POLL_BYTES, POLL_WAIT_MS);
+        }
+
+        @Override
+        public void onNextOffset(long correlationId, long nextOffset) {
+            listener.onNextOffset(correlationId, nextOffset);
         }
 
         @Override

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Each fetch belongs to a stream of its own and stays in flight. The streams share a pool of 32 MiB. */
+/** Each fetch stays in flight. The streams share a pool of 32 MiB. */
 class BudgetedFetchTransportTest implements FetchTransport, FetchTransport.StreamListener {
     private static final Endpoint SELF = new Endpoint("localhost", 1);
     private static final Endpoint DISTANT = new Endpoint("localhost", 2);
@@ -26,6 +26,7 @@ class BudgetedFetchTransportTest implements FetchTransport, FetchTransport.Strea
     private final Clock clock = new SystemClock();
     private final ConsumeMemory memory = ConsumeMemory.of(new MemoryBudget(256 << 20, 10_000, clock));
     private final List<Integer> sentSizes = new ArrayList<>();
+    private final List<Long> announced = new ArrayList<>();
 
     @Test
     void onlyFetchesFromOtherBrokersGrow() {
@@ -43,15 +44,28 @@ class BudgetedFetchTransportTest implements FetchTransport, FetchTransport.Strea
         assertThat(sentSizes.subList(0, 2)).allMatch(bytes -> bytes > 12 << 20);
     }
 
+    @Test
+    void streamPipelinesOneFetchOfHalfTheSize() {
+        fetch(DISTANT, 3);
+        int largest = BudgetedFetchTransport.distantFetchBytes(memory);
+        assertThat(sentSizes).containsExactly(largest, largest / 2);
+        assertThat(announced).containsExactly(1L, 2L);
+    }
+
     private void fetch(Endpoint leader) {
+        fetch(leader, 1);
+    }
+
+    /** Sends the fetches on a new stream. */
+    private void fetch(Endpoint leader, int count) {
         var transport = new BudgetedFetchTransport(this, SELF, memory, clock, () -> {}, Runnable::run);
         var where = new Location(new TopicId(new UUID(0, 1)), 0, new BrokerNode(1, leader, "", false), 0);
         int bytes = BudgetedFetchTransport.distantFetchBytes(memory);
         FetchStream stream = transport.open(leader, this);
-        for (int id = 0; id < 2; id++) { // the first is always a small poll
+        for (int id = 0; id <= count; id++) { // the first is always a small poll
             stream.send(new FetchCommand(id, where, 0, bytes, new MaxWait(1, 0), MESSAGE_BYTES_MAX, "", false));
+            transport.advance(clock.nanos(), true, 0);
         }
-        transport.advance(clock.nanos(), true, 0);
     }
 
     @Override
@@ -63,6 +77,9 @@ class BudgetedFetchTransportTest implements FetchTransport, FetchTransport.Strea
                     listener.onResponse(new FetchResult(0, ByteBuffer.allocate(0), 0, null));
                 } else {
                     sentSizes.add(command.bytesMax());
+                }
+                if (command.announceNextOffset()) {
+                    listener.onNextOffset(command.correlationId(), 1);
                 }
             }
 
@@ -76,6 +93,11 @@ class BudgetedFetchTransportTest implements FetchTransport, FetchTransport.Strea
 
     @Override
     public void endOfEpoch(Location where, int epoch, long timeoutMs, EpochListener listener) {}
+
+    @Override
+    public void onNextOffset(long correlationId, long nextOffset) {
+        announced.add(correlationId);
+    }
 
     @Override
     public void onResponse(FetchResult response) {}
