@@ -2,19 +2,14 @@ package io.flotilla.system.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.common.base.Stopwatch;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
-import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,9 +25,6 @@ class PreferredLeadersTest {
 
     private long written;
 
-    /** In the background, because a write waits during just those ISR changes that the test must see. */
-    private CompletableFuture<Void> writes = CompletableFuture.completedFuture(null);
-
     @Test
     void thousandLeadersReturnWithinAMinuteOfCatchingUp() throws Exception {
         Map<Integer, List<Integer>> replicas = new TreeMap<>();
@@ -44,43 +36,23 @@ class PreferredLeadersTest {
                     .all()
                     .get();
         }
-        Await.until("broker 1 leads", Duration.ofMinutes(1), () -> ledByBrokerOne(partitions()) == PARTITIONS);
+        Await.until("broker 1 leads", Duration.ofMinutes(1), () -> ledByBrokerOne() == PARTITIONS);
         try (Producer producer = new Producer(CLUSTER.config(Map.of()))) {
             writeToEach(producer);
             CLUSTER.node(1).kill();
             writeToEach(producer);
-            Await.until("broker 1 leads nothing", Duration.ofMinutes(1), () -> ledByBrokerOne(partitions()) == 0);
+            Await.until("broker 1 leads nothing", Duration.ofMinutes(1), () -> ledByBrokerOne() == 0);
             CLUSTER.node(1).start();
             CLUSTER.awaitFullIsr();
 
-            awaitReturn(producer);
+            Await.until("the leaders have returned", Duration.ofMinutes(1), () -> {
+                long led = ledByBrokerOne();
+                if (led > 0) {
+                    writeToEach(producer);
+                }
+                return led == PARTITIONS;
+            });
         }
-    }
-
-    /** The minute starts again if broker 1 has to catch up again, or a new controller starts its own wait. */
-    private void awaitReturn(Producer producer) {
-        Stopwatch inSync = Stopwatch.createStarted();
-        Set<Long> controllerEpochs = new HashSet<>();
-        Await.until("the leaders have returned", Duration.ofMinutes(3), () -> {
-            Duration waited = inSync.elapsed();
-            List<PartitionDescription> partitions = partitions();
-            long led = ledByBrokerOne(partitions);
-            if (controllerEpochs.add(CLUSTER.admin().describeQuorum().leaderEpoch())
-                    || partitions.stream()
-                            .anyMatch(partition -> !partition.isr().contains(1))) {
-                inSync.reset().start();
-            } else if (led < PARTITIONS) {
-                assertThat(waited)
-                        .as("time in sync, with %d leaders returned", led)
-                        .isLessThan(Duration.ofMinutes(1));
-            }
-            if (led > 0 && writes.isDone()) {
-                writes = writes.thenRunAsync(() -> writeToEach(producer));
-            }
-            return led == PARTITIONS;
-        });
-        writes.join();
-        writeToEach(producer);
     }
 
     private void writeToEach(Producer producer) {
@@ -92,14 +64,11 @@ class PreferredLeadersTest {
                 .forEach(result -> assertThat(result.join().offset()).isEqualTo(expected));
     }
 
-    private static long ledByBrokerOne(List<PartitionDescription> partitions) {
-        return partitions.stream().filter(partition -> partition.leader() == 1).count();
-    }
-
-    private static List<PartitionDescription> partitions() {
+    private static long ledByBrokerOne() {
         return CLUSTER.admin().describeTopics().values().stream()
                 .filter(topic -> topic.name().equals("orders"))
                 .flatMap(topic -> topic.partitions().stream())
-                .toList();
+                .filter(partition -> partition.leader() == 1)
+                .count();
     }
 }
