@@ -183,6 +183,16 @@ class IdempotenceTest {
             }
             case REBALANCE -> Operations.rebalance();
             case UNREGISTER_BROKER -> Operations.unregister(3);
+            case MIRROR -> {
+                var operation = AdministrativeOperation.newBuilder();
+                operation
+                        .getMirrorBuilder()
+                        .setName("old")
+                        .setSourceClusterId("source")
+                        .getCreateBuilder()
+                        .setSourceBootstrapServers("127.0.0.1:9092");
+                yield operation;
+            }
             case OPERATION_NOT_SET -> throw new AssertionError("not an operation");
         };
     }

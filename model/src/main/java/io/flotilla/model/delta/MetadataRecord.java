@@ -2,7 +2,9 @@ package io.flotilla.model.delta;
 
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.ScramCredential;
@@ -43,6 +45,12 @@ public sealed interface MetadataRecord {
 
     /** A group's configs changed; these are all of its overrides. */
     record GroupConfigsSet(String group, Map<String, String> overrides) implements MetadataRecord {}
+
+    /** A mirror was created or changed, or deleted if it is empty. */
+    record MirrorSet(String name, Optional<Mirror> mirror) implements MetadataRecord {}
+
+    /** A topic's mirror state changed, or was removed if it is empty. */
+    record TopicMirrorSet(TopicId topic, Optional<TopicMirror> state) implements MetadataRecord {}
 
     /** An ACL was added or removed. */
     record AclSet(Acl acl, boolean present) implements MetadataRecord {}

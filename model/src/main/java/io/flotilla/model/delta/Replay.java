@@ -7,6 +7,7 @@ import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
+import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
@@ -14,6 +15,7 @@ import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
+import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
@@ -76,6 +78,11 @@ public final class Replay {
             return image.withBrokerConfigs(image.brokerConfigs().with(set.brokerId(), set.key(), set.value()));
         } else if (record instanceof GroupConfigsSet set) {
             return image.withGroupConfigs(set.group(), set.overrides());
+        } else if (record instanceof MirrorSet set) {
+            return image.withMirror(set.name(), set.mirror());
+        } else if (record instanceof TopicMirrorSet set) {
+            return image.withTopics(
+                    image.topics().with(topic(image, set.topic()).withMirror(set.state())));
         } else if (record instanceof AclSet set) {
             return image.withSecurity(image.security().withAcl(set.acl(), set.present()));
         } else if (record instanceof ScramCredentialSet set) {

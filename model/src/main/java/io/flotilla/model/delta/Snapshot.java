@@ -6,6 +6,7 @@ import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
+import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
@@ -13,6 +14,7 @@ import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
+import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -63,6 +65,7 @@ public final class Snapshot {
 
     private static void afterTopics(MetadataImage image, Consumer<MetadataRecord> sink) {
         image.groupConfigs().forEach((group, overrides) -> sink.accept(new GroupConfigsSet(group, overrides)));
+        image.mirrors().forEach((name, mirror) -> sink.accept(new MirrorSet(name, Optional.of(mirror))));
         SecurityImage security = image.security();
         security.acls().stream().forEach(acl -> sink.accept(new AclSet(acl, true)));
         security.credentials().forEach((user, keys) -> sink.accept(new ScramCredentialSet(user, Optional.of(keys))));
@@ -76,6 +79,9 @@ public final class Snapshot {
 
     private static void topic(TopicImage topic, Consumer<MetadataRecord> sink) {
         sink.accept(new TopicCreated(topic.name(), topic.id()));
+        if (topic.mirror().isPresent()) {
+            sink.accept(new TopicMirrorSet(topic.id(), topic.mirror()));
+        }
         for (Map.Entry<String, String> config : topic.configs().entrySet()) {
             sink.accept(new TopicConfigSet(topic.id(), config.getKey(), Optional.of(config.getValue())));
         }

@@ -3,6 +3,7 @@ package io.flotilla.model.image;
 import io.flotilla.model.security.SecurityImage;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
@@ -17,6 +18,7 @@ import org.pcollections.TreePMap;
  * @param brokerConfigs the dynamic broker configs
  * @param nextProducerId the first unallocated producer id
  * @param groupConfigs the overrides of each group that has any, by group id
+ * @param mirrors by name
  */
 public record MetadataImage(
         String clusterId,
@@ -29,7 +31,8 @@ public record MetadataImage(
         long nextProducerId,
         RequestsImage requests,
         SecurityImage security,
-        PMap<String, PMap<String, String>> groupConfigs) {
+        PMap<String, PMap<String, String>> groupConfigs,
+        PMap<String, Mirror> mirrors) {
     private static final int DEFAULT_REPLICATION_FACTOR_MAX = 3;
 
     /** The image before bootstrap. */
@@ -44,6 +47,7 @@ public record MetadataImage(
             0,
             RequestsImage.EMPTY,
             SecurityImage.EMPTY,
+            TreePMap.empty(),
             TreePMap.empty());
 
     /** The revisions that a recovery from a lost majority skips; more than are ever used between two recoveries. */
@@ -87,7 +91,8 @@ public record MetadataImage(
                 nextProducerId,
                 requests,
                 security,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     public MetadataImage withRevision(long newRevision) {
@@ -102,7 +107,8 @@ public record MetadataImage(
                 nextProducerId,
                 requests,
                 security,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     public MetadataImage withFeatureLevel(int level) {
@@ -117,7 +123,8 @@ public record MetadataImage(
                 nextProducerId,
                 requests.trimmedFor(level),
                 security,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     public MetadataImage withBrokers(BrokersImage newBrokers) {
@@ -132,7 +139,8 @@ public record MetadataImage(
                 nextProducerId,
                 requests,
                 security,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     public MetadataImage withTopics(TopicsImage newTopics) {
@@ -147,7 +155,8 @@ public record MetadataImage(
                 nextProducerId,
                 requests,
                 security,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     /** Whether the name is reserved for an internal topic at this image's feature level. */
@@ -171,7 +180,8 @@ public record MetadataImage(
                 id,
                 requests,
                 security,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     public MetadataImage withRequests(RequestsImage newRequests) {
@@ -186,7 +196,8 @@ public record MetadataImage(
                 nextProducerId,
                 newRequests.trimmedFor(featureLevel),
                 security,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     public MetadataImage withSecurity(SecurityImage newSecurity) {
@@ -201,7 +212,8 @@ public record MetadataImage(
                 nextProducerId,
                 requests,
                 newSecurity,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     public MetadataImage withBrokerConfigs(BrokerConfigsImage newConfigs) {
@@ -216,7 +228,8 @@ public record MetadataImage(
                 nextProducerId,
                 requests,
                 security,
-                groupConfigs);
+                groupConfigs,
+                mirrors);
     }
 
     /** Replaces all overrides of the group. */
@@ -232,7 +245,25 @@ public record MetadataImage(
                 nextProducerId,
                 requests,
                 security,
-                overrides.isEmpty() ? groupConfigs.minus(group) : groupConfigs.plus(group, TreePMap.from(overrides)));
+                overrides.isEmpty() ? groupConfigs.minus(group) : groupConfigs.plus(group, TreePMap.from(overrides)),
+                mirrors);
+    }
+
+    /** Sets the mirror, or removes it if empty. */
+    public MetadataImage withMirror(String name, Optional<Mirror> mirror) {
+        return new MetadataImage(
+                clusterId,
+                historyId,
+                revision,
+                featureLevel,
+                brokers,
+                topics,
+                brokerConfigs,
+                nextProducerId,
+                requests,
+                security,
+                groupConfigs,
+                mirror.map(set -> mirrors.plus(name, set)).orElseGet(() -> mirrors.minus(name)));
     }
 
     /** The configs that are set on the group, sorted by key. */

@@ -20,9 +20,10 @@ public record TopicImage(
         TopicId id,
         PMap<String, String> configs,
         PMap<String, String> defaults,
-        PVector<PartitionState> partitions) {
+        PVector<PartitionState> partitions,
+        Optional<TopicMirror> mirror) {
     public static TopicImage empty(String name, TopicId id) {
-        return new TopicImage(name, id, TreePMap.empty(), TreePMap.empty(), TreePVector.empty());
+        return new TopicImage(name, id, TreePMap.empty(), TreePMap.empty(), TreePVector.empty(), Optional.empty());
     }
 
     public Optional<PartitionState> partition(int number) {
@@ -67,7 +68,7 @@ public record TopicImage(
     }
 
     TopicImage withDefaults(PMap<String, String> newDefaults) {
-        return defaults.equals(newDefaults) ? this : new TopicImage(name, id, configs, newDefaults, partitions);
+        return defaults.equals(newDefaults) ? this : new TopicImage(name, id, configs, newDefaults, partitions, mirror);
     }
 
     /** Replaces partition {@code number}, or appends it if {@code number} equals the partition count. */
@@ -81,7 +82,8 @@ public record TopicImage(
                 id,
                 configs,
                 defaults,
-                number == partitions.size() ? partitions.plus(state) : partitions.with(number, state));
+                number == partitions.size() ? partitions.plus(state) : partitions.with(number, state),
+                mirror);
     }
 
     public TopicImage withConfig(String key, Optional<String> value) {
@@ -90,6 +92,16 @@ public record TopicImage(
                 id,
                 value.map(v -> configs.plus(key, v)).orElseGet(() -> configs.minus(key)),
                 defaults,
-                partitions);
+                partitions,
+                mirror);
+    }
+
+    public TopicImage withMirror(Optional<TopicMirror> newMirror) {
+        return new TopicImage(name, id, configs, defaults, partitions, newMirror);
+    }
+
+    /** Whether only its mirror may write to it. */
+    public boolean isMirrored() {
+        return mirror.isPresent() && !mirror.get().promoted();
     }
 }

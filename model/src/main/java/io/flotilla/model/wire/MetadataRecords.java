@@ -8,6 +8,7 @@ import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
+import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
@@ -15,6 +16,7 @@ import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
+import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
@@ -77,6 +79,10 @@ public final class MetadataRecords {
             message.setGroupConfigs(GroupConfigsRecord.newBuilder()
                     .setGroup(set.group())
                     .putAllOverrides(new TreeMap<>(set.overrides())));
+        } else if (record instanceof MirrorSet set) {
+            message.setMirror(MirrorMessages.toMessage(set));
+        } else if (record instanceof TopicMirrorSet set) {
+            message.setTopicMirror(MirrorMessages.toMessage(set));
         } else if (record instanceof AclSet set) {
             message.setAcl(AclRecord.newBuilder()
                     .setAcl(SecurityMessages.toMessage(set.acl()))
@@ -127,6 +133,8 @@ public final class MetadataRecords {
                 new GroupConfigsSet(
                         message.getGroupConfigs().getGroup(),
                         message.getGroupConfigs().getOverridesMap());
+            case MIRROR -> MirrorMessages.mirror(message.getMirror());
+            case TOPIC_MIRROR -> MirrorMessages.topicMirror(message.getTopicMirror());
             case ACL ->
                 new AclSet(
                         SecurityMessages.acl(message.getAcl().getAcl()),
