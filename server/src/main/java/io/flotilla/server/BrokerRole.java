@@ -2,8 +2,9 @@ package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.share.RetentionPoller;
 import io.flotilla.broker.loop.PartitionLoop;
+import io.flotilla.broker.loop.ScheduledControlLoop;
 import io.flotilla.broker.loop.Workers;
-import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.RetentionSweep;
 import io.flotilla.broker.replication.replica.LogManager;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.network.PeerTransport;
@@ -187,8 +188,9 @@ final class BrokerRole implements AutoCloseable {
                 RetentionPoller.INTERVAL_MS,
                 RetentionPoller.INTERVAL_MS,
                 TimeUnit.MILLISECONDS);
+        var sweep = new RetentionSweep(new ScheduledControlLoop(retention));
         var unusedDeletion = retention.scheduleWithFixedDelay(
-                () -> base.registry.all().forEach(Partition::deleteOldSegments),
+                () -> sweep.start(base.registry.all()),
                 Math.min(intervalMs, FIRST_RETENTION_MS),
                 intervalMs,
                 TimeUnit.MILLISECONDS);

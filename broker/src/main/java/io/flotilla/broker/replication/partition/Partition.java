@@ -452,11 +452,15 @@ public final class Partition implements FollowerPartition {
     /**
      * Enforces retention on a leader; followers adopt its log start offset. Call periodically. May read the disk on the
      * calling thread.
+     *
+     * @return whether a deletion was started
      */
-    public void deleteOldSegments() {
+    public boolean deleteOldSegments() {
         if (log().shareRetention().groups().isEmpty() && exceedsRetention()) { // otherwise onFinished deletes
             dispatch(ReplicaRole::deleteOldSegments);
+            return true;
         }
+        return false;
     }
 
     /** Whether this replica leads, and has segments to delete unless a share group needs them. May read the disk. */

@@ -3,6 +3,7 @@ package io.flotilla.broker.replication.partition;
 import static io.flotilla.broker.replication.partition.PartitionFixture.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.clock.CapturedLog;
 import io.flotilla.broker.replication.partition.context.PartitionContext;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
@@ -13,6 +14,8 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
 import java.util.Map;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** How DeleteRecords and retention advance the log start offset on leaders and followers. */
@@ -236,6 +239,35 @@ class RecordDeletionAndRetentionTest {
         follower.clock.passMs(WEEK_MS + 10_000);
         follower.partition.deleteOldSegments();
         assertThat(follower.settle().status().logStart()).isZero();
+    }
+
+    @Test
+    void retentionWaitsForEachStepButNotForAStalledDisk() {
+        int step = RetentionSweep.STEP_PARTITIONS_MIN;
+        var leaders = Stream.generate(() -> leader()).limit(3L * step).toList();
+        for (var leader : leaders) {
+            leader.clock.passMs(WEEK_MS + 10_000);
+            leader.holdingSyncs();
+        }
+        var partitions = leaders.stream().map(leader -> leader.partition).toList();
+        LongSupplier emptied = () -> leaders.stream()
+                .filter(leader -> leader.settle().status().logStart() == 3)
+                .count();
+        var loop = new SimulatedLoop();
+        var sweep = new RetentionSweep(loop);
+
+        sweep.start(partitions);
+        assertThat(emptied.getAsLong()).isEqualTo(step);
+        loop.pass(100);
+        sweep.start(partitions);
+        assertThat(emptied.getAsLong()).isEqualTo(step);
+
+        leaders.subList(0, step).forEach(PartitionFixture::syncsFinish);
+        loop.pass(RetentionSweep.POLL_NANOS / 1_000_000);
+        assertThat(emptied.getAsLong()).isEqualTo(2L * step);
+
+        loop.pass(RetentionSweep.STEP_NANOS_MAX / 1_000_000);
+        assertThat(emptied.getAsLong()).isEqualTo(3L * step);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.flotilla.sim.node;
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.group.core.classic.ClassicSettings;
 import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.RetentionSweep;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
@@ -209,9 +210,11 @@ public final class NodeWiring {
     }
 
     private void scheduleMaintenance(Broker made, Clock clock) {
-        new TaskThread(process).every(RETENTION_CHECK_NANOS, () -> {
+        var retention = new TaskThread(process);
+        var sweep = new RetentionSweep(retention);
+        retention.every(RETENTION_CHECK_NANOS, () -> {
             if (!stopping) {
-                made.registry().all().forEach(Partition::deleteOldSegments);
+                sweep.start(made.registry().all());
                 made.pollShareRetention();
                 producers.removeIdle(clock.expiryMs());
             }
