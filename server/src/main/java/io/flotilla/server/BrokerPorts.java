@@ -11,11 +11,15 @@ import io.flotilla.broker.replication.partition.replication.ReplicaRequestSender
 import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.gateway.rpc.InProcessChannels;
+import io.flotilla.kafka.mirror.source.NetworkSources;
+import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
+import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.ThreadsConfig;
+import io.flotilla.server.security.MirrorCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
@@ -39,6 +43,7 @@ import java.util.stream.IntStream;
  * @param logFiles creates and deletes log files
  * @param messages holds produced and replicated batches until they are appended
  * @param fetched holds the batches of Read and Consume streams; separate, because a stalled client pins its slabs
+ * @param mirrorLoop runs the fetchers of mirrors
  * @param requestInterceptor wraps the sender of follower requests, to observe them
  * @param eventInterceptor wraps the listener of partition events, to observe them
  */
@@ -59,13 +64,17 @@ public record BrokerPorts(
         Validators validators,
         MessagePool messages,
         MessagePool fetched,
+        Sources sources,
+        ControlLoop mirrorLoop,
+        Executor mirrorConverters,
         UnaryOperator<ReplicaRequestSender> requestInterceptor,
         UnaryOperator<PartitionListener> eventInterceptor) {
     private static final int SLAB_BYTES = 4 << 20;
     private static final int SLABS_MIN = 16;
 
     static BrokerPorts real(
-            Clock clock, NodeThreads threads, ThreadsConfig sizes, Function<Endpoint, ManagedChannel> channels) {
+            Clock clock, NodeThreads threads, NodeConfig config, Function<Endpoint, ManagedChannel> channels) {
+        ThreadsConfig sizes = config.threads();
         return new BrokerPorts(
                 clock,
                 new IncarnationId(UUID.randomUUID()),
@@ -95,6 +104,11 @@ public record BrokerPorts(
                                 Runtime.getRuntime().maxMemory() / 16)),
                 messagePool(sizes, NetworkConfig.jvmMemoryBytes() / 16),
                 messagePool(sizes, NetworkConfig.jvmMemoryBytes() / 32),
+                new NetworkSources(
+                        servers -> MirrorCredentials.find(config.kafka().mirrorCredentialsDir(), servers),
+                        threads.pool("mirror-source")),
+                new ScheduledControlLoop(threads.single("mirror-fetcher")),
+                threads.onDemand("mirror-converter", sizes.decompressors()),
                 UnaryOperator.identity(),
                 UnaryOperator.identity());
     }

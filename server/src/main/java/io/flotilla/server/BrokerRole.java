@@ -92,7 +92,7 @@ final class BrokerRole implements AutoCloseable {
                         BrokerPorts.real(
                                 clock,
                                 threads,
-                                config.threads(),
+                                config,
                                 peer -> security.openChannel(
                                         peer, config.replication().windowBytes() / 2)),
                         security),

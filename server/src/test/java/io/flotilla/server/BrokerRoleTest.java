@@ -65,9 +65,7 @@ class BrokerRoleTest {
         NodeConfig config = NodeConfig.of("test", ServerProperties.of("test", properties, Map.of()));
         var security = NodeSecurity.withoutTls(config.security(), new SystemClock());
         return new BrokerContext(
-                config,
-                BrokerPorts.real(new SystemClock(), threads, config.threads(), security::openChannel),
-                security);
+                config, BrokerPorts.real(new SystemClock(), threads, config, security::openChannel), security);
     }
 
     private static void awaitEnd(CountDownLatch stuck) {

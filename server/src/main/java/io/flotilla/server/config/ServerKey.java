@@ -175,6 +175,12 @@ public enum ServerKey {
             ValueCheck.between(100, Integer.MAX_VALUE),
             "under memory pressure, a client that stops reading responses or sending a request for "
                     + "this long is disconnected"),
+    MIRROR_CREDENTIALS_DIR(
+            "mirror.credentials.dir",
+            "",
+            ValueCheck.any(),
+            "directory of Kafka client .properties files, read at each connect; a mirror uses the one whose"
+                    + " bootstrap.servers lists all of its own, or else plaintext"),
     KAFKA_FETCH_COMPRESSION_TYPE(
             "kafka.fetch.compression.type",
             "uncompressed",

@@ -67,8 +67,7 @@ class CoordinatorHostTest {
         TestBroker(NodeConfig config) throws StartupException {
             var clock = new SystemClock();
             var security = NodeSecurity.withoutTls(config.security(), clock);
-            base = new BrokerContext(
-                    config, BrokerPorts.real(clock, threads, config.threads(), security::openChannel), security);
+            base = new BrokerContext(config, BrokerPorts.real(clock, threads, config, security::openChannel), security);
 
             // The registration.
             counters = base.coordinators.register(

@@ -26,6 +26,7 @@ import io.flotilla.broker.storage.scrub.LogScrubber;
 import io.flotilla.broker.storage.scrub.ReplicaComparator;
 import io.flotilla.broker.storage.scrub.ScrubScheduler;
 import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.kafka.mirror.source.NetworkSources;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
@@ -275,6 +276,13 @@ public final class NodeWiring {
                 // Small, so that slabs are reused at once and a use after release corrupts records.
                 new MessagePool(8 << 10, 2),
                 /* fetched= */ new MessagePool(8 << 10, 2),
+                new NetworkSources(
+                        servers -> {
+                            throw new IllegalStateException("the simulator has no network");
+                        },
+                        gateway),
+                /* mirrorLoop= */ gateway,
+                /* mirrorConverters= */ gateway,
                 sender -> new ObservedRequestSender(sender, this::onFollowerRequest),
                 listener -> new ObservedPartitionListener(listener, this::dropped));
     }
