@@ -13,6 +13,7 @@ import io.flotilla.cli.group.ConsumerGroupsCommand;
 import io.flotilla.cli.group.QueuesCommand;
 import io.flotilla.cli.group.ShareGroupsCommand;
 import io.flotilla.cli.kv.KvCommand;
+import io.flotilla.cli.mirror.MirrorCommand;
 import io.flotilla.cli.node.BackupCommand;
 import io.flotilla.cli.node.ConfigCommand;
 import io.flotilla.cli.node.DumpLogCommand;
@@ -56,6 +57,7 @@ import picocli.CommandLine.HelpCommand;
             ShareGroupsCommand.class,
             TransactionsCommand.class,
             KvCommand.class,
+            MirrorCommand.class,
             GetOffsetsCommand.class,
             ProducerPerfTestCommand.class,
             ConsumerPerfTestCommand.class,

@@ -424,6 +424,11 @@ public final class Admin implements AutoCloseable {
                 .build());
     }
 
+    /** Returns the mirror operations. */
+    public MirrorAdmin mirrors() {
+        return new MirrorAdmin(calls);
+    }
+
     /** Returns the queue operations. */
     public QueueAdmin queues() {
         return queues;

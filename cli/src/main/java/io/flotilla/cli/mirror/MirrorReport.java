@@ -1,0 +1,180 @@
+package io.flotilla.cli.mirror;
+
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Message;
+import io.flotilla.cli.common.Table;
+import io.flotilla.proto.v1.CheckMirrorResponse;
+import io.flotilla.proto.v1.CreateMirrorResponse;
+import io.flotilla.proto.v1.MirrorDescription;
+import io.flotilla.proto.v1.MirrorFinding;
+import io.flotilla.proto.v1.MirrorPartition;
+import io.flotilla.proto.v1.MirrorSettings;
+import io.flotilla.proto.v1.MirrorTopic;
+import io.flotilla.proto.v1.PromoteMirrorResponse;
+import io.flotilla.server.input.ErrorMessages;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The output of a mirror command. Text may come from the source, so its control characters are escaped. */
+final class MirrorReport {
+    private final Object result;
+    private final List<String> lines = new ArrayList<>();
+    private boolean blocking;
+
+    private MirrorReport(Object result) {
+        this.result = result;
+    }
+
+    static MirrorReport checked(CheckMirrorResponse check) {
+        var report = new MirrorReport(check);
+        report.add(new Table("SOURCE-CLUSTER-ID", "TOPICS", "PARTITIONS", "GROUPS", "FINDINGS")
+                .row(
+                        ErrorMessages.escape(check.getSourceClusterId()),
+                        check.getTopics(),
+                        check.getPartitions(),
+                        check.getGroups(),
+                        check.getFindingsCount() + check.getOmittedFindings()));
+        report.addFindings(check.getFindingsList());
+        if (check.getOmittedFindings() > 0) {
+            report.add(check.getOmittedFindings() + " more findings are omitted; narrow --topics to see them.");
+        }
+        return report;
+    }
+
+    static MirrorReport created(CreateMirrorResponse response) {
+        var report = new MirrorReport(response);
+        report.add(new Table("MIRROR", "RESULT")
+                .row(response.getMirror().getName(), response.getCreated() ? "created" : "exists"));
+        report.addTopics(response.getMirror().getTopicsList());
+        report.addFindings(response.getMirror().getFindingsList());
+        return report;
+    }
+
+    static MirrorReport listed(List<MirrorDescription> mirrors) {
+        var report = new MirrorReport(
+                mirrors.stream().map(mirror -> Map.of("name", mirror.getName())).toList());
+        mirrors.forEach(mirror -> report.lines.add(mirror.getName()));
+        return report;
+    }
+
+    static MirrorReport described(List<MirrorDescription> mirrors) {
+        var report = new MirrorReport(mirrors);
+        for (MirrorDescription mirror : mirrors) {
+            MirrorSettings settings = mirror.getSettings();
+            report.add(new Table("MIRROR", "STATE", "SOURCE", "TOPICS", "EXCLUDED", "GROUPS", "ACLS", "THROTTLE")
+                    .row(
+                            mirror.getName(),
+                            state(mirror.getState()),
+                            cell(settings.getSourceBootstrapServers()),
+                            cell(settings.getTopics()),
+                            cell(settings.getExcludeTopics()),
+                            cell(settings.getGroups()),
+                            settings.getCopyAcls(),
+                            settings.getThrottleBytesPerSecond() == 0 ? "-" : settings.getThrottleBytesPerSecond()));
+            report.addTopics(mirror.getTopicsList());
+            report.addFindings(mirror.getFindingsList());
+        }
+        return report;
+    }
+
+    static MirrorReport promoted(PromoteMirrorResponse response) {
+        var report = new MirrorReport(response);
+        report.addTopics(response.getTopicsList());
+        report.addFindings(response.getFindingsList());
+        return report;
+    }
+
+    static MirrorReport changed(String name, String change) {
+        var report = new MirrorReport(Map.of("name", name, "result", change));
+        report.add(new Table("MIRROR", "RESULT").row(name, change));
+        return report;
+    }
+
+    List<String> lines() {
+        return lines;
+    }
+
+    Object json() {
+        return toJson(result);
+    }
+
+    boolean hasBlockingFindings() {
+        return blocking;
+    }
+
+    private void addTopics(List<MirrorTopic> topics) {
+        var summary = new Table("TOPIC", "STATE", "PARTITIONS", "LAG");
+        var details = new Table("TOPIC", "PARTITION", "STATE", "END-OFFSET", "SOURCE-END-OFFSET", "ERROR");
+        for (MirrorTopic topic : topics) {
+            summary.row(topic.getName(), state(topic.getState()), topic.getPartitionCount(), cell(topic.getLag()));
+            for (MirrorPartition partition : topic.getPartitionsList()) {
+                details.row(
+                        topic.getName(),
+                        partition.getPartition(),
+                        state(partition.getState()),
+                        cell(partition.getEndOffset()),
+                        cell(partition.getSourceEndOffset()),
+                        cell(partition.getError()));
+            }
+        }
+        add(summary);
+        add(details);
+    }
+
+    private void addFindings(List<MirrorFinding> findings) {
+        for (MirrorFinding finding : findings) {
+            blocking |= finding.getBlocking();
+            add(
+                    (finding.getBlocking() ? "BLOCKING " : "WARNING ") + finding.getResource() + ": "
+                            + finding.getProblem(),
+                    "  Remedy: " + finding.getRemedy());
+        }
+    }
+
+    private void add(Table table) {
+        if (!table.isEmpty()) {
+            var text = new StringWriter();
+            table.print(new PrintWriter(text));
+            add(text.toString().lines().toArray(String[]::new));
+        }
+    }
+
+    private void add(String... paragraph) {
+        if (!lines.isEmpty()) {
+            lines.add("");
+        }
+        List.of(paragraph).forEach(line -> lines.add(ErrorMessages.escape(line)));
+    }
+
+    private static String cell(String text) {
+        return text.isEmpty() ? "-" : ErrorMessages.escape(text);
+    }
+
+    private static String cell(long offset) {
+        return offset < 0 ? "-" : Long.toString(offset);
+    }
+
+    private static String state(Object constant) {
+        return constant.toString().replace("MIRROR_STATE_", "");
+    }
+
+    /** Unlike protobuf's JSON mapping, keeps default values, and int64 as a number. */
+    private static Object toJson(Object value) {
+        if (value instanceof Message message) {
+            Map<String, Object> fields = new TreeMap<>();
+            message.getDescriptorForType()
+                    .getFields()
+                    .forEach(field -> fields.put(field.getJsonName(), toJson(message.getField(field))));
+            return fields;
+        } else if (value instanceof List<?> list) {
+            return list.stream().map(MirrorReport::toJson).toList();
+        } else if (value instanceof String text) {
+            return ErrorMessages.escape(text); // JSON leaves C1 controls and bidirectional overrides as they are
+        }
+        return value instanceof EnumValueDescriptor ? state(value) : value;
+    }
+}
