@@ -243,6 +243,7 @@ public final class QueueAdminApi {
 
     /** Purges the partitions that have an end offset, with which a retry at a leader spares newer jobs. */
     private CompletableFuture<Long> purge(QueueCall call, TopicImage topic, List<Long> ends) {
+        topic.requireWritable();
         var purged = QueueCall.forEach(QueueCall.partitions(topic).subList(0, ends.size()), id -> {
             var request = ShareRequest.newBuilder()
                     .setGroup(topic.name())
@@ -263,11 +264,10 @@ public final class QueueAdminApi {
         QueueCall call = call(request.getName(), caller);
         call.require(AclOperation.READ, Resource.topic(call.deadLetters()), Resource.group(call.deadLetters()));
         call.require(AclOperation.WRITE, Resource.topic(call.name()));
-        return audited(
-                request,
-                caller,
-                call.topic()
-                        .thenCompose(topic -> new QueueRedrive(call, queues, publish, redrives, topic).start(request)));
+        return audited(request, caller, call.topic().thenCompose(topic -> {
+            topic.requireWritable();
+            return new QueueRedrive(call, queues, publish, redrives, topic).start(request);
+        }));
     }
 
     private QueueCall call(String name, CallContext caller) {

@@ -92,6 +92,7 @@ final class PublishRouter {
             boolean compressToFit) {
         MetadataImage image = context.image().get();
         PublishValidator.checkWritable(topic.name(), image); // the lookup may have awaited metadata
+        topic.requireWritable();
         TopicState state = topics.computeIfAbsent(topic, this::newState);
         TopicSettings settings = state.settings();
         int partitions = topic.partitions().size();

@@ -105,7 +105,8 @@ public final class FetchConverter {
      * @param batch needs only the bytes before the payload
      */
     void addPlaceholder(BatchView batch, boolean followsOthers) {
-        if (followsOthers || batch.recordCount() == 0) {
+        // A mirror's filler has a timestamp. It replaces markers and aborted batches, so it often ends the log.
+        if (followsOthers || (batch.recordCount() == 0 && batch.maxTimestampMs() < 0)) {
             add(BatchView.at(BatchRewrite.filler(batch, batch.lastOffset()), 0));
             return;
         }
@@ -113,8 +114,8 @@ public final class FetchConverter {
                         batch.lastOffset(),
                         Math.max(0, batch.maxTimestampMs()),
                         batch.leaderEpoch(),
-                        batch.producerId(),
-                        (short) batch.producerEpoch(),
+                        Math.max(0, batch.producerId()),
+                        (short) Math.max(0, batch.producerEpoch()),
                         new EndTransactionMarker(ControlRecordType.ABORT, 0))
                 .buffer());
         sizeBytes = batches.position();

@@ -44,7 +44,7 @@ public final class ProduceConverter {
     /** With this size limit, validating a batch keeps an event loop busy for about a millisecond at most. */
     private static final ValidatorPool ON_LOOP_VALIDATORS = new ValidatorPool(256 << 10);
 
-    private static final ValidatorPool VALIDATORS = new ValidatorPool(DecompressionLimit.SMALL_BYTES_MAX);
+    static final ValidatorPool VALIDATORS = new ValidatorPool(DecompressionLimit.SMALL_BYTES_MAX);
 
     private static final int ATTRIBUTES_LOW_BYTE = DefaultRecordBatch.LAST_OFFSET_DELTA_OFFSET - 1;
 

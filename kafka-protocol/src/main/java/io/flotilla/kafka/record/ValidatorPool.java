@@ -4,6 +4,7 @@ import io.flotilla.model.record.KafkaBatchValidator;
 import java.nio.ByteBuffer;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.function.Function;
 
 /**
  * Reuses validators with their buffers and zstd contexts. Grows to the peak number of concurrent callers, and never
@@ -20,12 +21,16 @@ final class ValidatorPool {
     }
 
     KafkaBatchValidator.Result validate(ByteBuffer batch) {
+        return apply(validator -> validator.validate(batch));
+    }
+
+    KafkaBatchValidator.Result apply(Function<KafkaBatchValidator, KafkaBatchValidator.Result> validation) {
         KafkaBatchValidator validator = idle.poll();
         if (validator == null) {
             validator = new KafkaBatchValidator(uncompressedBytesMax);
         }
         try {
-            return validator.validate(batch);
+            return validation.apply(validator);
         } finally {
             idle.push(validator);
         }

@@ -1,5 +1,8 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.CodecLevel;
@@ -103,5 +106,22 @@ public record TopicImage(
     /** Whether only its mirror may write to it. */
     public boolean isMirrored() {
         return mirror.isPresent() && !mirror.get().promoted();
+    }
+
+    /** The error for any other write while it is mirrored. Clients do not retry it. */
+    public Optional<FlotillaError> readOnlyError() {
+        return mirror.filter(state -> !state.promoted())
+                .map(state -> FlotillaError.notApplied(
+                        ErrorCode.POLICY_VIOLATION,
+                        "topic '" + name + "' is read-only while mirror '" + state.mirror()
+                                + "' copies it; use the source cluster, or run 'flotilla mirror --promote --name "
+                                + state.mirror() + "'"));
+    }
+
+    /** Throws the {@link #readOnlyError}, if any. */
+    public void requireWritable() {
+        readOnlyError().ifPresent(error -> {
+            throw FlotillaException.answer(error);
+        });
     }
 }

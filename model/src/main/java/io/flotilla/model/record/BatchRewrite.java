@@ -114,8 +114,34 @@ public final class BatchRewrite {
         var builder = new RecordBatchBuilder(Codec.NONE, batch.uncompressedSize() + 4 * batch.recordCount());
         var records = RecordReader.of(batch);
         while (records.next()) {
-            builder.addCopy(records);
+            builder.addCopy(records, records.offsetDelta);
         }
+        return withRecords(batch, builder, codec, batch.baseOffset(), batch.maxTimestampMs());
+    }
+
+    /**
+     * The records of an unvalidated batch from this offset on, which becomes the base offset; null if there are none.
+     *
+     * @throws CorruptBatchException if the payload is invalid
+     */
+    static @Nullable ByteBuffer suffix(BatchView batch, Codec codec, long baseOffset) {
+        var builder = new RecordBatchBuilder(Codec.NONE, batch.uncompressedSize());
+        long newestMs = Long.MIN_VALUE;
+        for (var records = RecordReader.of(batch); records.next(); ) {
+            if (records.headerCount() > KafkaBatchValidator.HEADERS_PER_RECORD_MAX) {
+                throw CorruptBatchException.records("a record has " + records.headerCount() + " headers; at most "
+                        + KafkaBatchValidator.HEADERS_PER_RECORD_MAX + " are allowed");
+            }
+            if (records.offset() >= baseOffset) {
+                builder.addCopy(records, (int) (records.offset() - baseOffset));
+                newestMs = Math.max(newestMs, records.timestampMs());
+            }
+        }
+        return builder.recordCount() == 0 ? null : withRecords(batch, builder, codec, baseOffset, newestMs);
+    }
+
+    private static ByteBuffer withRecords(
+            BatchView batch, RecordBatchBuilder builder, Codec codec, long baseOffset, long maxTimestampMs) {
         var plain = builder.records();
         var compressed = Compression.compress(codec, plain);
         boolean smaller = compressed.length() < plain.length();
@@ -124,10 +150,12 @@ public final class BatchRewrite {
                 .attributes(flags(batch)
                         | (smaller ? codec.id() : Codec.NONE.id())
                         | (batch.attributes() & BatchLayout.DELETE_HORIZON))
-                .counts(batch.lastOffsetDelta(), batch.recordCount(), plain.length())
+                .counts((int) (batch.lastOffset() - baseOffset), builder.recordCount(), plain.length())
                 .producer(batch.producerId(), batch.producerEpoch(), batch.baseSequence())
-                .timestamps(batch.baseTimestampMs(), batch.maxTimestampMs());
-        return assigned(entry(fields, payload.bytes(), payload.end()), batch);
+                .timestamps(batch.baseTimestampMs(), maxTimestampMs);
+        ByteBuffer entry = entry(fields, payload.bytes(), payload.end());
+        BatchPatch.assign(BatchView.at(entry, 0), baseOffset, batch.leaderEpoch(), batch.appendTimeMs());
+        return entry;
     }
 
     /** A compressed copy of a produced batch that is uncompressed and protobuf-encoded. */

@@ -47,10 +47,23 @@ public final class KafkaBatchValidator implements AutoCloseable {
      */
     public Result validate(ByteBuffer bytes) {
         ByteBuffer batch = bytes.slice();
-        Codec codec = hasRegularHeader(batch)
-                ? Codec.withId(batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.CODEC_MASK)
-                : null;
-        if (codec == null) {
+        Result result = hasRegularHeader(batch) ? validateRecords(batch) : Rejected.IRREGULAR;
+        if (result instanceof Valid valid) {
+            int attributes =
+                    batch.getShort(KafkaBatch.ATTRIBUTES) & (BatchLayout.CODEC_MASK | BatchLayout.TRANSACTIONAL);
+            if (batch.getShort(KafkaBatch.ATTRIBUTES) != attributes
+                    || batch.getLong(KafkaBatch.MAX_TIMESTAMP_MS) != valid.maxTimestampMs()) {
+                batch.putShort(KafkaBatch.ATTRIBUTES, (short) attributes);
+                KafkaBatch.setMaxTimestamp(batch, valid.maxTimestampMs(), false);
+            }
+        }
+        return result;
+    }
+
+    /** Validates only the records of a non-empty batch, whose offsets may have gaps. Changes nothing. */
+    public Result validateRecords(ByteBuffer batch) {
+        Codec codec = Codec.withId(batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.CODEC_MASK);
+        if (codec == null || batch.limit() > PROTOBUF_BYTES_MAX) {
             return Rejected.IRREGULAR;
         }
         ByteBuffer records = batch.slice(KafkaBatch.HEADER_BYTES, batch.limit() - KafkaBatch.HEADER_BYTES);
@@ -62,16 +75,7 @@ public final class KafkaBatchValidator implements AutoCloseable {
             records = decompressor.output(size);
         }
         Valid valid = scan(batch, records);
-        if (valid == null) {
-            return Rejected.IRREGULAR;
-        }
-        int attributes = codec.id() | (batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.TRANSACTIONAL);
-        if (batch.getShort(KafkaBatch.ATTRIBUTES) != attributes
-                || batch.getLong(KafkaBatch.MAX_TIMESTAMP_MS) != valid.maxTimestampMs()) {
-            batch.putShort(KafkaBatch.ATTRIBUTES, (short) attributes);
-            KafkaBatch.setMaxTimestamp(batch, valid.maxTimestampMs(), false);
-        }
-        return valid;
+        return valid == null ? Rejected.IRREGULAR : valid;
     }
 
     /** Scans an uncompressed entry whose headers are valid. Throws CorruptBatchException instead of correcting it. */
@@ -88,14 +92,14 @@ public final class KafkaBatchValidator implements AutoCloseable {
 
     private static @Nullable Valid scan(ByteBuffer batch, ByteBuffer records) {
         var scan = new KafkaRecordScan(records, batch.getLong(KafkaBatch.BASE_TIMESTAMP_MS));
-        return scan.isRegular(batch.getInt(KafkaBatch.RECORD_COUNT)) && scan.protobufBytesMax() <= PROTOBUF_BYTES_MAX
+        return scan.isRegular(batch.getInt(KafkaBatch.RECORD_COUNT), batch.getInt(KafkaBatch.LAST_OFFSET_DELTA))
+                        && scan.protobufBytesMax() <= PROTOBUF_BYTES_MAX
                 ? scan.summary()
                 : null;
     }
 
     private static boolean hasRegularHeader(ByteBuffer batch) {
         if (batch.limit() <= KafkaBatch.HEADER_BYTES
-                || batch.limit() > PROTOBUF_BYTES_MAX
                 || batch.get(KafkaBatch.MAGIC) != KafkaBatch.MAGIC_VALUE
                 || batch.getInt(KafkaBatch.LENGTH) != batch.limit() - KafkaBatch.LEADER_EPOCH) {
             return false;

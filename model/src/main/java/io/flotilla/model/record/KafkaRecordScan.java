@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One pass over the uncompressed records of a Kafka batch. Accepts only what Kafka's own producer would write: minimal
- * varints, -1 as the only negative length, no attributes, offset deltas that count from 0, and header keys in UTF-8.
- * Clients decode anything else differently.
+ * varints, -1 as the only negative length, no attributes, increasing offset deltas, and header keys in UTF-8. Clients
+ * decode anything else differently.
  */
 final class KafkaRecordScan {
     /** Returned for an invalid varint; so low that every caller's range check rejects it. */
@@ -24,6 +24,7 @@ final class KafkaRecordScan {
     private final long baseTimestampMs;
     private @Nullable Utf8Check utf8;
     private int position;
+    private long offsetDelta = -1;
     private long growthBytes;
     private long minTimestampMs = Long.MAX_VALUE;
     private long maxTimestampMs = Long.MIN_VALUE;
@@ -37,7 +38,7 @@ final class KafkaRecordScan {
     }
 
     /** Whether the bytes are exactly this many acceptable records. Call it once, before the other methods. */
-    boolean isRegular(int count) {
+    boolean isRegular(int count, int lastOffsetDelta) {
         if (!isTimestamp(baseTimestampMs)) {
             return false;
         }
@@ -47,7 +48,7 @@ final class KafkaRecordScan {
             }
         }
         growthBytes += (long) RECORD_GROWTH_BYTES * count;
-        return position == bytes.limit();
+        return position == bytes.limit() && offsetDelta <= lastOffsetDelta;
     }
 
     /** An upper bound of the size of the records in the protobuf encoding. */
@@ -67,7 +68,9 @@ final class KafkaRecordScan {
         int end = position + (int) length;
         int attributes = bytes.get(position++);
         long timestampMs = baseTimestampMs + varint();
-        if (attributes != 0 || !isTimestamp(timestampMs) || varint() != index) {
+        long previousDelta = offsetDelta;
+        offsetDelta = varint();
+        if (attributes != 0 || !isTimestamp(timestampMs) || offsetDelta <= previousDelta) {
             return false;
         }
         long keyLength = varint();

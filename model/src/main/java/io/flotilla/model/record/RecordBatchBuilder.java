@@ -75,14 +75,17 @@ public final class RecordBatchBuilder {
         return endRecord(headers, headerKeys);
     }
 
-    /** Copies the reader's current record, keeping its deltas. Afterwards call {@link #records}, not {@link #build}. */
-    void addCopy(RecordReader record) {
+    /**
+     * Copies the reader's current record, with its timestamp delta. Afterwards call {@link #records}, not
+     * {@link #build}.
+     */
+    void addCopy(RecordReader record, int offsetDelta) {
         ByteBuffer key = record.key();
         ByteBuffer value = record.value();
         List<RecordHeader> headers = record.headers();
         var headerKeys = encodedKeys(headers);
         int contentBytes = viewSize(key) + viewSize(value) + headersSize(headers, headerKeys);
-        writeDeltas(record.offsetDelta, record.timestampDeltaMs, contentBytes);
+        writeDeltas(offsetDelta, record.timestampDeltaMs, contentBytes);
         writeView(KEY_TAG, key);
         writeView(VALUE_TAG, value);
         endRecord(headers, headerKeys);

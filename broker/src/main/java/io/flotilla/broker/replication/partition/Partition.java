@@ -194,7 +194,7 @@ public final class Partition implements FollowerPartition {
                 .map(context.errors()::notEnoughReplicas);
     }
 
-    /** The leader's state, for the simulator's checks; empty in other roles. Loop thread only. */
+    /** The leader's state; empty in other roles. Loop thread only. */
     public Optional<LeaderState> leaderState() {
         return role instanceof LeaderReplica leader ? Optional.of(leader.state()) : Optional.empty();
     }
@@ -372,6 +372,20 @@ public final class Partition implements FollowerPartition {
         } else {
             context.rejectedProducers().add(request.batches());
             guard(() -> request.reject(callback, role.unavailableError()));
+        }
+    }
+
+    /** Appends a mirror's validated batches, if the topic is mirrored and the log ends at their base offset. */
+    public void appendMirrored(AppendRequest request, AppendCallback callback) {
+        Runnable append = () -> {
+            if (role instanceof LeaderReplica leader) {
+                leader.appendMirrored(request, callback);
+            } else {
+                request.reject(callback, role.unavailableError());
+            }
+        };
+        if (deferredFull || !loop.offer(() -> runOrDeferAppend(() -> guard(append)))) {
+            request.reject(callback, overloaded());
         }
     }
 

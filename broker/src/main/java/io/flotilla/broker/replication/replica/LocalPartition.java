@@ -27,6 +27,7 @@ public record LocalPartition(
         String topic,
         TopicSettings settings,
         @Nullable CodecLevel compression,
+        boolean mirrored,
         PartitionState state,
         List<Long> brokerEpochs) {
     private static final long NOT_REGISTERED = -1;
@@ -40,6 +41,7 @@ public record LocalPartition(
             String topic,
             TopicSettings settings,
             @Nullable CodecLevel compression,
+            boolean mirrored,
             PartitionState state,
             BrokersImage brokers) {
         List<Long> epochs = new ArrayList<>(state.replicas().size());
@@ -48,7 +50,7 @@ public record LocalPartition(
                     .map(BrokerRegistration::epoch)
                     .orElse(NOT_REGISTERED));
         }
-        return new LocalPartition(id, topic, settings, compression, state, epochs);
+        return new LocalPartition(id, topic, settings, compression, mirrored, state, epochs);
     }
 
     /** The state passed to the leader. */
@@ -92,7 +94,8 @@ public record LocalPartition(
     }
 
     PartitionTopicConfig bounds() {
-        return new PartitionTopicConfig(settings.durability(), settings.maxMessageBytes(), settings.log(), compression);
+        return new PartitionTopicConfig(
+                settings.durability(), settings.maxMessageBytes(), settings.log(), compression, mirrored);
     }
 
     /** Whether a leader election may still rely on the broker's log. */

@@ -124,6 +124,8 @@ public final class ReplicaChanges {
                 ofTopic(replicas, removed.id()).forEach(add);
             } else if (record instanceof TopicConfigSet set) {
                 ofTopic(replicas, set.topic()).forEach(add);
+            } else if (record instanceof MetadataRecord.TopicMirrorSet set) {
+                ofTopic(replicas, set.topic()).forEach(add);
             }
         };
         change.delta()
@@ -167,6 +169,7 @@ public final class ReplicaChanges {
                         topic.name(),
                         settings,
                         side.compression.orElse(null),
+                        topic.isMirrored(),
                         state,
                         side.brokers));
     }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.security;
 
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.DeadLetterPrincipal;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
@@ -41,6 +42,10 @@ public record DeadLetterPolicy(Authorizer authorizer, MetadataImage image, Strin
                         .or(() -> sources.stream()
                                 .flatMap(source -> denial(AclOperation.READ, source).stream())
                                 .findFirst())
+                        .or(() -> image.topics()
+                                .named(target)
+                                .flatMap(TopicImage::readOnlyError)
+                                .map(FlotillaError::message))
                         .or(() -> topicProblem(target, sources));
     }
 

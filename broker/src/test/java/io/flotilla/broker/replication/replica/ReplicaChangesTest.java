@@ -216,6 +216,7 @@ class ReplicaChangesTest {
                         "orders",
                         TopicSettings.of(Map.of("min.insync.replicas", "1")),
                         null,
+                        false,
                         led(1, 5, 9),
                         List.of(1L, 2L, 3L))));
     }
@@ -270,12 +271,13 @@ class ReplicaChangesTest {
                 "orders",
                 DEFAULTS,
                 null,
+                false,
                 state,
                 state.replicaIds().stream().map(Integer::longValue).toList());
     }
 
     private static LocalPartition withEpochs(PartitionState state, Long... epochs) {
-        return new LocalPartition(ORDERS_0, "orders", DEFAULTS, null, state, List.of(epochs));
+        return new LocalPartition(ORDERS_0, "orders", DEFAULTS, null, false, state, List.of(epochs));
     }
 
     private static LeaderAddress leader(int id, long epoch) {

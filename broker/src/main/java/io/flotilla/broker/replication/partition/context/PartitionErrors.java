@@ -159,6 +159,22 @@ public final class PartitionErrors {
                         + ", but its batch is not transactional");
     }
 
+    /** Retriable: the request layer admitted the write, so the promotion is about to reach this replica. */
+    public FlotillaError stillMirrored() {
+        return notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "partition " + partition + " is being promoted")
+                .withRetryAfterMs(SHORT_BACKOFF_MS);
+    }
+
+    public FlotillaError notMirrored() {
+        return notApplied(ErrorCode.POLICY_VIOLATION, "partition " + partition + " is not mirrored");
+    }
+
+    public FlotillaError unexpectedLogEnd(long expected, long logEnd) {
+        return notApplied(
+                ErrorCode.OFFSET_MISMATCH,
+                "partition " + partition + " ends at offset " + logEnd + ", not " + expected);
+    }
+
     public FlotillaError noBatches() {
         return notApplied(ErrorCode.INVALID_RECORD, "the request contains no batch");
     }

@@ -12,12 +12,19 @@ import org.jspecify.annotations.Nullable;
  * @param maxMessageBytes the largest batch accepted
  * @param log segment and retention settings
  * @param compression what the leader recompresses batches to; null if they keep their producer's codec
+ * @param mirrored whether only a mirror may append
  */
 public record PartitionTopicConfig(
         Durability durability,
         int maxMessageBytes,
         LogSettings log,
-        @Nullable CodecLevel compression) {
+        @Nullable CodecLevel compression,
+        boolean mirrored) {
+    public PartitionTopicConfig(
+            Durability durability, int maxMessageBytes, LogSettings log, @Nullable CodecLevel compression) {
+        this(durability, maxMessageBytes, log, compression, false);
+    }
+
     public PartitionTopicConfig(Durability durability, int maxMessageBytes, LogSettings log) {
         this(durability, maxMessageBytes, log, null);
     }

@@ -108,6 +108,8 @@ public final class LeaderReplica implements ReplicaRole {
         FlotillaError error = checkWritable(request, context.nowNanos());
         if (error == null && !request.batches().hasRemaining()) {
             error = context.errors().noBatches();
+        } else if (error == null && context.topicConfig().mirrored()) {
+            error = context.errors().stillMirrored();
         }
         if (error != null) {
             rejectAppend(request, callback, error);
@@ -124,6 +126,26 @@ public final class LeaderReplica implements ReplicaRole {
             }
         } else {
             rejectAppend(request, callback, context.errors().invalidBatch(((BatchValidator.Invalid) result).defect()));
+        }
+    }
+
+    /** Appends a mirror's batches at their own offsets. The source has applied the topic's rules for records. */
+    public void appendMirrored(AppendRequest request, AppendCallback callback) {
+        long baseOffset = BatchRegion.of(request.batches()).iterator().next().baseOffset();
+        FlotillaError error = checkWritable(request, context.nowNanos());
+        if (error == null && !context.topicConfig().mirrored()) {
+            error = context.errors().notMirrored();
+        }
+        if (error == null) {
+            error = checkCapacityAndSequence(SequenceCheckResult.ACCEPT, request, false);
+        }
+        if (error == null && baseOffset != context.log().logEnd()) {
+            error = context.errors().unexpectedLogEnd(baseOffset, context.log().logEnd());
+        }
+        if (error == null) {
+            appendToLog(request, callback);
+        } else {
+            request.reject(callback, error);
         }
     }
 
@@ -213,9 +235,8 @@ public final class LeaderReplica implements ReplicaRole {
 
     private void appendToLog(AppendRequest request, AppendCallback callback) {
         long appendTimeMs = context.services().clock().wallMs();
-        if (context.topicConfig()
-                .log()
-                .appendTimes()) { // invalidates the producer's checksum, so only after validation
+        // Stamping invalidates the producer's checksum, so it follows validation.
+        if (context.topicConfig().log().appendTimes() && !context.topicConfig().mirrored()) {
             BatchRegion.of(request.batches()).forEach(batch -> BatchPatch.stampAppendTime(batch, appendTimeMs));
             callback.onLogAppendTime();
         }
@@ -361,17 +382,7 @@ public final class LeaderReplica implements ReplicaRole {
 
     @Override
     public void writeMarker(TransactionMarker marker, CallContext caller, ResultCallback<AppendResult> callback) {
-        writeMarkers(() -> transactions.onMarker(marker), caller, new AppendCallback() {
-            @Override
-            public void onAcknowledged(AppendResult result) {
-                callback.onResult(result);
-            }
-
-            @Override
-            public void onFailed(FlotillaError error) {
-                callback.onFailure(error);
-            }
-        });
+        writeMarkers(() -> transactions.onMarker(marker), caller, AppendCallback.of(callback));
     }
 
     /** If this fails, the transaction stays open and is resolved again. */
@@ -393,7 +404,8 @@ public final class LeaderReplica implements ReplicaRole {
             callback.onFailed(error != null ? error : context.errors().notEnoughReplicas(state.committed()));
             return;
         }
-        List<TransactionMarker> markers = source.get();
+        // A client can add a mirrored partition to a transaction, although it cannot write to it.
+        List<TransactionMarker> markers = context.topicConfig().mirrored() ? List.of() : source.get();
         if (markers.isEmpty()) {
             long last = context.log().logEnd() - 1;
             delayAck(request, callback, result(last, last, -1, true));

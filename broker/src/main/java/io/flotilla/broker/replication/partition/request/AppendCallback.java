@@ -28,4 +28,19 @@ public interface AppendCallback {
 
     /** Not acknowledged; the error's outcome says whether it may still have been appended. */
     void onFailed(FlotillaError error);
+
+    /** A callback that passes on only the result. */
+    static AppendCallback of(ResultCallback<AppendResult> callback) {
+        return new AppendCallback() {
+            @Override
+            public void onAcknowledged(AppendResult result) {
+                callback.onResult(result);
+            }
+
+            @Override
+            public void onFailed(FlotillaError error) {
+                callback.onFailure(error);
+            }
+        };
+    }
 }

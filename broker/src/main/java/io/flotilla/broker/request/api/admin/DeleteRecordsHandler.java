@@ -81,6 +81,9 @@ record DeleteRecordsHandler(GrpcPeerClient peers, InFlightCalls calls, ControlLo
                             ErrorCode.POLICY_VIOLATION,
                             "topic " + topic.name() + " is internal; its records cannot be deleted manually"));
         }
+        if (topic.isMirrored()) {
+            return refused(entry, topic.readOnlyError().orElseThrow());
+        }
         PartitionState state = topic.partition(entry.getPartition()).orElse(null);
         if (state == null) {
             return refused(

@@ -54,6 +54,7 @@ public final class MetadataPartitionResolver implements PartitionResolver {
                     ErrorCode.INVALID_TOPIC_EXCEPTION,
                     "topic " + topic.name() + " is internal; only brokers can write to it");
         }
+        topic.requireWritable();
         return find(topic, partition);
     }
 

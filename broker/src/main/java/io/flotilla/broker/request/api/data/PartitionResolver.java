@@ -19,7 +19,8 @@ public interface PartitionResolver {
     /**
      * As {@link #find(TopicReference, int)}, for a client that wants to write.
      *
-     * @throws FlotillaException also INVALID_TOPIC_EXCEPTION for a topic that only brokers write
+     * @throws FlotillaException also INVALID_TOPIC_EXCEPTION for a topic that only brokers write, and POLICY_VIOLATION
+     *     for a mirrored one
      */
     Partition findToWrite(TopicReference topic, int partition);
 

@@ -1,0 +1,176 @@
+package io.flotilla.broker.request.api.data;
+
+import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.request.Acks;
+import io.flotilla.broker.replication.partition.request.AppendCallback;
+import io.flotilla.broker.replication.partition.request.AppendRequest;
+import io.flotilla.broker.replication.partition.request.AppendResult;
+import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
+import io.flotilla.broker.replication.partition.request.LogBounds;
+import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.storage.segment.CorruptLogException;
+import io.flotilla.broker.storage.segment.DecompressionLimit;
+import io.flotilla.broker.storage.segment.LogSlice;
+import io.flotilla.broker.storage.segment.LogTruncatedException;
+import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.broker.storage.segment.VerifiedSlice;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.record.BatchRewrite;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.CorruptBatchException;
+import io.flotilla.model.record.MirrorBatchWriter;
+import io.flotilla.model.record.MirrorTail;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A mirror's access to the partitions that this broker leads. Every call is fenced by its leader epoch. After a
+ * failure, the caller continues from a new {@link #position}. Thread-safe; results complete on partition loops and log
+ * readers.
+ */
+public final class MirrorLogs {
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final DataPath path;
+
+    /** The log end includes uncommitted records. */
+    public record Position(long logStart, long logEnd, long highWatermark) {}
+
+    public MirrorLogs(DataPath path) {
+        this.path = path;
+    }
+
+    /** The offsets after all earlier appends were written or rejected. */
+    public CompletableFuture<Position> position(PartitionId id, int leaderEpoch) {
+        return afterAppends(
+                id,
+                leaderEpoch,
+                (partition, bounds) -> CompletableFuture.completedFuture(
+                        new Position(bounds.logStart(), bounds.logEnd(), highWatermark(partition))));
+    }
+
+    /** The last records, committed or not; empty if the log has none. */
+    public CompletableFuture<Optional<MirrorTail>> tail(PartitionId id, int leaderEpoch) {
+        return afterAppends(id, leaderEpoch, (partition, bounds) -> {
+            LogView view = partition.log().view();
+            return CompletableFuture.supplyAsync(
+                    () -> readTail(view), path.readers().executor(view, view.logStart(), ReadClass.LOOKUP));
+        });
+    }
+
+    private static Optional<MirrorTail> readTail(LogView view) {
+        for (long end = view.logEnd(); end > view.logStart(); ) {
+            try (LogSlice slice = view.read(end - 1, 1, end)) {
+                if (slice == null || slice.isEmpty()) {
+                    throw unreadable("offset " + (end - 1) + " was deleted");
+                }
+                ByteBuffer bytes = ByteBuffer.allocate(slice.length());
+                VerifiedSlice.copy(slice, bytes);
+                BatchView batch = BatchView.at(bytes, 0);
+                if (batch.recordCount() > 0) {
+                    return Optional.of(DecompressionLimit.run(batch, () -> new MirrorTail(batch, view.logEnd())));
+                }
+                end = batch.baseOffset();
+            } catch (LogTruncatedException | CorruptLogException | DiskException e) {
+                throw unreadable(e.getMessage());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static FlotillaException unreadable(@Nullable String cause) {
+        return FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "the log could not be read: " + cause)
+                .exception();
+    }
+
+    /**
+     * Appends the batches if the topic is mirrored and the log ends at their base offset.
+     *
+     * @param batches from {@link MirrorBatchWriter}, not empty
+     * @return the offset after them, once they are committed
+     */
+    public CompletableFuture<Long> append(PartitionId id, int leaderEpoch, ByteBuffer batches) {
+        var request = new AppendRequest(
+                CallContext.internal("mirror").until(deadlineNanos()), leaderEpoch, Acks.ALL, batches);
+        return find(id).thenCompose(partition -> CallbackFuture.<AppendResult>of(
+                        reply -> partition.appendMirrored(request, AppendCallback.of(reply))))
+                .thenApply(result -> result.lastOffset() + 1);
+    }
+
+    /**
+     * Starts a log that never had a record at an offset above its end. It appends fillers and deletes them, so that
+     * replication needs no rule for a leader whose log jumps.
+     *
+     * @return false, with nothing changed, if the log has had records
+     */
+    public CompletableFuture<Boolean> startAt(PartitionId id, int leaderEpoch, long offset) {
+        return tail(id, leaderEpoch)
+                .thenCompose(tail -> position(id, leaderEpoch).thenCompose(position -> {
+                    // Retention may have deleted the fillers of an interrupted attempt.
+                    if (tail.isPresent() || position.logStart() % MirrorBatchWriter.OFFSETS_MAX != 0) {
+                        return CompletableFuture.completedFuture(false);
+                    }
+                    return fill(id, leaderEpoch, position.logEnd(), offset)
+                            .thenCompose(end -> advanceLogStart(id, leaderEpoch, offset))
+                            .thenApply(start -> true);
+                }));
+    }
+
+    /** Appends fillers from the log end to the offset, and returns that once they are committed. */
+    public CompletableFuture<Long> fill(PartitionId id, int leaderEpoch, long from, long to) {
+        if (from >= to) {
+            return CompletableFuture.completedFuture(from);
+        }
+        var filler = new MirrorBatchWriter(from, 0);
+        try {
+            filler.skipTo(to, BatchRewrite.NO_TIMESTAMP);
+        } catch (CorruptBatchException e) {
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.INVALID_RECORD, e.defect().message())
+                    .exception());
+        }
+        return append(id, leaderEpoch, filler.finish()).thenCompose(end -> fill(id, leaderEpoch, end, to));
+    }
+
+    /** Deletes the committed records below the offset, and returns the log start once the ISR has it. */
+    public CompletableFuture<Long> advanceLogStart(PartitionId id, int leaderEpoch, long offset) {
+        return afterAppends(id, leaderEpoch, (partition, bounds) -> {
+            // Capped now, so that a promotion before the deletion cannot lose a local write.
+            var params = new DeleteRecordsParams(Math.min(offset, highWatermark(partition)), deadlineNanos());
+            return CallbackFuture.of(reply -> partition.deleteRecords(params, reply));
+        });
+    }
+
+    /** Runs the step on the partition's loop, if this broker leads in the epoch. */
+    private <T> CompletableFuture<T> afterAppends(
+            PartitionId id, int leaderEpoch, BiFunction<Partition, LogBounds, CompletableFuture<T>> step) {
+        return find(id).thenCompose(partition -> {
+            var reply = new CallbackFuture<LogBounds>();
+            CompletableFuture<T> result = reply.future().thenCompose(bounds -> step.apply(partition, bounds));
+            partition.findBounds(leaderEpoch, reply);
+            return result;
+        });
+    }
+
+    private CompletableFuture<Partition> find(PartitionId id) {
+        return CompletableFuture.completedFuture(id).thenApply(path.partitions()::find);
+    }
+
+    private static long highWatermark(Partition partition) {
+        return partition.leaderState().orElseThrow().highWatermark();
+    }
+
+    private long deadlineNanos() {
+        return path.clock().nanos() + TIMEOUT_NANOS;
+    }
+}
