@@ -22,6 +22,7 @@ final class KafkaDecompressor implements AutoCloseable {
     /** The two ints after the magic of a xerial stream: its version and minimum compatible version, both 1. */
     private static final long XERIAL_VERSIONS = 1L << Integer.SIZE | 1;
 
+    private static final int ZSTD_HEADER_BYTES_MAX = 18;
     private static final int ZSTD_DESCRIPTOR = 4;
     private static final int ZSTD_SINGLE_SEGMENT = 0x20;
     private static final int ZSTD_WINDOW = 5;
@@ -120,9 +121,20 @@ final class KafkaDecompressor implements AutoCloseable {
         int size = target.position();
         return !input.hasRemaining()
                         && !hasEmptyCompressedBlock(input)
+                        && matchesContentSize(input, size)
                         && (fitsZstdWindow(input, size) || singlePassAgrees(input.rewind(), size))
                 ? size
                 : IRREGULAR;
+    }
+
+    /** The streaming decoder does not check a declared size if the frame's last block is empty. */
+    private static boolean matchesContentSize(ByteBuffer frame, int size) {
+        if ((frame.get(ZSTD_DESCRIPTOR) & 0xFF) < ZSTD_SINGLE_SEGMENT) {
+            return true; // none is declared
+        }
+        var header = new byte[Math.min(frame.limit(), ZSTD_HEADER_BYTES_MAX)];
+        frame.get(0, header);
+        return Zstd.getFrameContentSize(header) == size;
     }
 
     /** zstd's streaming decoder skips such a block, but its single-pass decoder rejects it. Needs a complete frame. */
