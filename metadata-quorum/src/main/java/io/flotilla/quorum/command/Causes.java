@@ -64,6 +64,7 @@ final class Causes {
             case GROW_OFFSETS_TOPIC -> "raised an internal topic to the default replication factor";
             case REBALANCE -> "requested a rebalance";
             case UNREGISTER_BROKER -> "unregistered one of its brokers";
+            case MIRROR -> "updated, promoted or deleted its mirror";
             case OPERATION_NOT_SET -> "requested an unknown operation";
         };
     }

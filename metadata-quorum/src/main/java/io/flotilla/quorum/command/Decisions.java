@@ -64,7 +64,7 @@ public final class Decisions {
             case REPORT_LOST_REPLICAS -> ReportLostReplicas.decide(image, command.getReportLostReplicas());
             case ALTER_TOPIC_CONFIGS -> AlterTopicConfigs.decide(image, command.getAlterTopicConfigs());
             case SET_STATIC_CONFIGS -> BrokerConfigs.setStatic(image, command.getSetStaticConfigs());
-            case ADMINISTER -> Administration.decide(image, command.getAdminister(), command.getSeed());
+            case ADMINISTER -> Administration.decide(image, command);
             case BALANCE_LEADERS -> BalanceLeaders.decide(image, command.getBalanceLeaders());
             case MOVE_REPLICAS -> MoveReplicas.decide(image, command.getMoveReplicas());
             case REPLACE_LEADERS -> ReplaceLeaders.decide(image, command.getReplaceLeaders());

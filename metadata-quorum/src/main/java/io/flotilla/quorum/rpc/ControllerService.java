@@ -197,8 +197,13 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
     public void administer(AdministerRequest request, StreamObserver<AdministerResponse> observer) {
         AdministrativeOperation.Builder operation = request.getOperation().toBuilder();
         operation.setSkipRetiredBrokers(operation.hasUpdateFeatures() && quorum.noVoterIsFenced());
+        Command.Builder command =
+                Command.newBuilder().setContext(request.getContext()).setAdminister(operation);
+        if (operation.getMirror().hasSync()) {
+            command.setTopicDefaults(topicDefaults);
+        }
         submit(
-                Command.newBuilder().setContext(request.getContext()).setAdminister(operation),
+                command,
                 observer,
                 result -> AdministerResponse.newBuilder()
                         .setResult(result.getAdminister())

@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Recovery from a lost majority keeps the metadata and continues with unused revisions, epochs and producer ids. */
@@ -50,6 +51,23 @@ class NewHistoryTest {
                         cluster.image().topics().named("orders").orElseThrow().id());
         assertThat(after.requests()).isEqualTo(cluster.image().requests());
         assertThat(after.featureLevel()).isEqualTo(cluster.image().featureLevel());
+    }
+
+    @Test
+    void mirrorsAreKeptAndCountInTheDigest() {
+        MirrorOperations mirror = new MirrorOperations("old", "source");
+        cluster.accepted(mirror.create());
+        cluster.accepted(mirror.sync(MirrorOperations.source(cluster, "orders", 1, 1)));
+
+        MetadataImage after = NewHistory.of(cluster.image(), "h2");
+
+        TopicImage orders = after.topics().named("orders").orElseThrow();
+        assertThat(after.mirrors()).containsOnlyKeys("old");
+        assertThat(orders.isMirrored()).isTrue();
+        assertThat(ImageDigest.of(after))
+                .isNotEqualTo(ImageDigest.of(after.withMirror("old", Optional.empty())))
+                .isNotEqualTo(
+                        ImageDigest.of(after.withTopics(after.topics().with(orders.withMirror(Optional.empty())))));
     }
 
     @Test

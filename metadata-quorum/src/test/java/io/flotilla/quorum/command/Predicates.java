@@ -26,6 +26,7 @@ final class Predicates {
     void check(MetadataImage image) {
         assertThat(image.revision()).isEqualTo(before.revision() + 1);
         for (TopicImage topic : image.topics().byName().values()) {
+            mirrorShape(image, topic);
             for (int number = 0; number < topic.partitions().size(); number++) {
                 PartitionId id = new PartitionId(topic.id(), number);
                 PartitionState state = topic.partitions().get(number);
@@ -42,6 +43,22 @@ final class Predicates {
         }
         loadsMatchARecount(image);
         before = image;
+    }
+
+    /** A topic is mirrored from its creation or never, and becomes writable only in new leader epochs. */
+    private void mirrorShape(MetadataImage image, TopicImage topic) {
+        topic.mirror()
+                .ifPresent(state -> assertThat(image.mirrors().get(state.mirror()))
+                        .matches(mirror -> state.promoted() || !mirror.promoted()));
+        TopicImage earlier = before.topics().withId(topic.id()).orElse(topic);
+        if (earlier.isMirrored() != topic.isMirrored()) {
+            assertThat(topic.isMirrored()).isFalse();
+            assertThat(topic.partitions())
+                    .zipSatisfy(
+                            earlier.partitions(),
+                            (now, old) -> assertThat(!now.hasLeader() || now.leaderEpoch() > old.leaderEpoch())
+                                    .isTrue());
+        }
     }
 
     private static void controllerShape(MetadataImage image, TopicImage topic, PartitionState state) {

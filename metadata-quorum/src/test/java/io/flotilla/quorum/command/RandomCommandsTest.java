@@ -11,6 +11,7 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.BalanceLeadersCommand;
 import io.flotilla.proto.internal.v1.Command;
@@ -84,6 +85,25 @@ class RandomCommandsTest {
     }
 
     @ParameterizedTest(name = "seed {0}")
+    @ValueSource(longs = 7)
+    void mirrorsKeepTheInvariantsAndSurviveSnapshots(long seed) throws IOException {
+        Random random = new Random(seed);
+        List<TopicMirror> seen = new ArrayList<>();
+        for (int i = 0; i < 600; i++) {
+            step(random);
+            mirror(random);
+            MetadataImage loaded = reloaded();
+            assertThat(loaded.mirrors()).isEqualTo(cluster.image().mirrors());
+            assertThat(loaded.topics()).isEqualTo(cluster.image().topics());
+            assertThat(ImageDigest.of(loaded)).isEqualTo(ImageDigest.of(cluster.image()));
+            loaded.topics().byName().values().forEach(topic -> topic.mirror().ifPresent(seen::add));
+        }
+        assertThat(seen)
+                .anyMatch(TopicMirror::promoted)
+                .anyMatch(state -> !state.stopped().isEmpty());
+    }
+
+    @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = 6)
     void corruptOrTruncatedSnapshotIsRejected(long seed) throws IOException {
         Random random = new Random(seed);
@@ -118,6 +138,26 @@ class RandomCommandsTest {
             case 10 -> anyTopic(random).ifPresent(topic -> reassign(random, topic));
             case 11 -> operate(random, broker);
             default -> anyTopic(random).ifPresent(topic -> propose(random, topic));
+        }
+    }
+
+    private void mirror(Random random) {
+        MirrorOperations mirror = new MirrorOperations("m" + random.nextInt(2), "source");
+        switch (random.nextInt(12)) {
+            case 0, 1 -> cluster.run(mirror.create());
+            case 2 -> cluster.run(mirror.pause(random.nextInt(4) == 0));
+            case 3 -> cluster.run(mirror.delete(random.nextInt(8) == 0));
+            case 4, 5 ->
+                anyTopic(random)
+                        .ifPresent(topic -> cluster.run(mirror.stop(topic.id(), "diverged", random.nextInt(3))));
+            case 6, 7 ->
+                anyTopic(random)
+                        .ifPresent(topic ->
+                                cluster.run(mirror.promote(topic.id(), random.nextInt(3) - 1, random.nextBoolean())));
+            case 8 -> deleteTopic(random);
+            default ->
+                cluster.run(mirror.sync(MirrorOperations.source(
+                        cluster, "t" + random.nextInt(12), 1 + random.nextInt(3), random.nextInt(2))));
         }
     }
 

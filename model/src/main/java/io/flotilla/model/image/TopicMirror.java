@@ -4,6 +4,7 @@ import io.flotilla.model.id.TopicId;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
 
 /**
  * Ties a topic to the {@link Mirror} that created it, until that is deleted.
@@ -20,5 +21,13 @@ public record TopicMirror(
         OptionalLong promotedEndOffsetSum) {
     public boolean promoted() {
         return promotedEndOffsetSum.isPresent();
+    }
+
+    public TopicMirror withStopped(PSortedMap<Integer, String> newStopped) {
+        return new TopicMirror(mirror, sourceId, newStopped, promotedEndOffsetSum);
+    }
+
+    public TopicMirror promotedAt(long endOffsetSum) {
+        return new TopicMirror(mirror, sourceId, TreePMap.empty(), OptionalLong.of(endOffsetSum));
     }
 }

@@ -1,11 +1,13 @@
 package io.flotilla.quorum.command.admin;
 
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeOperation.OperationCase;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.command.decision.Draft;
@@ -23,8 +25,8 @@ public final class Administration {
 
     record Result(AdministrativeResult.Builder result, int itemCount) {}
 
-    /** @param seed randomizes replica placement */
-    public static Decision decide(MetadataImage image, AdministrativeOperation operation, long seed) {
+    public static Decision decide(MetadataImage image, Command command) {
+        AdministrativeOperation operation = command.getAdminister();
         ResponseCache cache = new ResponseCache(operation.getRequestId());
         Optional<byte[]> cached = cache.response(image);
         if (cached.isPresent()) {
@@ -35,10 +37,11 @@ public final class Administration {
             }
             return Decision.response(result(first));
         }
-        Optional<Decision> rejection = rejection(image, operation);
-        if (rejection.isPresent()) {
-            return rejection.get();
-        }
+        return rejection(image, operation).orElseGet(() -> decide(image, command, cache));
+    }
+
+    private static Decision decide(MetadataImage image, Command command, ResponseCache cache) {
+        AdministrativeOperation operation = command.getAdminister();
         Draft draft = new Draft(image);
         Result outcome;
         switch (operation.getOperationCase()) {
@@ -50,7 +53,7 @@ public final class Administration {
                 }
             }
             case CREATE_PARTITIONS -> {
-                outcome = CreatePartitions.decide(draft, operation.getCreatePartitions(), seed);
+                outcome = CreatePartitions.decide(draft, operation.getCreatePartitions(), command.getSeed());
                 if (operation.getCreatePartitions().getValidateOnly()) {
                     return unchanged(image, outcome);
                 }
@@ -68,6 +71,14 @@ public final class Administration {
             case GROW_OFFSETS_TOPIC -> outcome = GrowInternalTopic.decide(draft, operation.getGrowOffsetsTopic());
             case REBALANCE -> outcome = RequestRebalance.decide(draft, operation.getRebalance());
             case UNREGISTER_BROKER -> outcome = UnregisterBroker.decide(draft, operation.getUnregisterBroker());
+            case MIRROR -> {
+                AlterMirror change = new AlterMirror(draft, operation.getMirror());
+                Optional<FlotillaError> invalid = change.decide(command.getTopicDefaults(), command.getSeed());
+                if (invalid.isPresent()) {
+                    return Decision.reject(invalid.get());
+                }
+                outcome = change.result();
+            }
             default -> {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "this version does not support the operation type");
             }
@@ -86,6 +97,7 @@ public final class Administration {
             case ALTER_SECURITY -> FeatureRange.SECURITY;
             case GROW_OFFSETS_TOPIC -> FeatureRange.KAFKA_PARITY;
             case REBALANCE, UNREGISTER_BROKER -> FeatureRange.BROKER_REMOVAL;
+            case MIRROR -> FeatureRange.MIRRORS;
             default -> FeatureRange.OPERATIONS;
         };
         if (image.featureLevel() < level && operation.getOperationCase() != OperationCase.UPDATE_FEATURES) {

@@ -7,6 +7,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Ids;
@@ -17,6 +18,7 @@ import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.command.decision.Draft;
 import io.flotilla.quorum.command.decision.PartitionChange;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Changes the configs of a topic, all or none; a new min.insync.replicas clears the ELR in the same revision (R7). */
@@ -42,8 +44,24 @@ public final class AlterTopicConfigs {
         return change.hasValue() ? same.setValue(change.getValue()).build() : same.build();
     }
 
-    /** Applies all changes to the draft, or none and returns the error. */
+    /** As {@link #apply}, for a user, who may repeat but not change the configs that a mirror copies. */
     static Optional<FlotillaError> alter(Draft draft, TopicImage topic, List<ConfigChange> changes) {
+        for (ConfigChange change : changes) {
+            if (topic.isMirrored()
+                    && TopicConfigKey.named(change.getKey())
+                            .filter(MirrorRules::isCopied)
+                            .isPresent()
+                    && !Objects.equals(
+                            change.hasValue() ? change.getValue() : null,
+                            topic.configs().get(change.getKey()))) {
+                return Optional.of(AlterMirror.copiedByMirror(topic, change.getKey()));
+            }
+        }
+        return apply(draft, topic, changes);
+    }
+
+    /** Applies all changes to the draft, or none and returns the error. */
+    static Optional<FlotillaError> apply(Draft draft, TopicImage topic, List<ConfigChange> changes) {
         for (ConfigChange change : changes) {
             Optional<String> invalid = validate(draft.image().featureLevel(), topic, change);
             if (invalid.isPresent()) {

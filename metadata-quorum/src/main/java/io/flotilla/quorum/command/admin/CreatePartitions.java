@@ -5,6 +5,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.v1.AddedPartition;
@@ -27,22 +28,21 @@ final class CreatePartitions {
         CreatePartitionsResponse.Builder response = CreatePartitionsResponse.newBuilder();
         Set<String> names = new TreeSet<>();
         PartitionLimit limit = new PartitionLimit(draft.image());
-        int created = 0;
+        int before = draft.image().topics().partitionCount();
         for (int i = 0; i < request.getTopicsCount(); i++) {
             NewPartitions requested = request.getTopics(i);
+            TopicsImage topics = draft.image().topics();
             Optional<FlotillaError> invalid = names.add(requested.getTopic())
-                    ? validate(draft, requested, created)
+                    ? topics.named(requested.getTopic())
+                            .filter(TopicImage::isMirrored)
+                            .map(topic -> AlterMirror.copiedByMirror(topic, "the partition count"))
                     : Optional.of(NewTopic.duplicateName(requested.getTopic()));
-            List<List<Integer>> placed = invalid.isEmpty() ? place(draft, requested, seed + i) : List.of();
-            invalid = invalid.or(() -> limit.reserveNew(requested.getTopic(), placed));
+            if (invalid.isEmpty()) {
+                invalid = add(draft, requested, limit, topics.partitionCount() - before, seed + i);
+            }
             CreatePartitionsResult.Builder result =
                     CreatePartitionsResult.newBuilder().setTopic(requested.getTopic());
-            if (invalid.isPresent()) {
-                result.setError(Errors.toMessage(invalid.get()));
-            } else {
-                create(draft, requested.getTopic(), placed);
-                created += placed.size();
-            }
+            invalid.map(Errors::toMessage).ifPresent(result::setError);
             response.addResults(result);
         }
         return new Administration.Result(
@@ -50,6 +50,18 @@ final class CreatePartitions {
                         .setCreatePartitions(response.setRevision(
                                 request.getValidateOnly() ? draft.nextRevision() - 1 : draft.revision())),
                 response.getResultsCount());
+    }
+
+    /** Adds all of one topic's new partitions, or none and returns the error. */
+    static Optional<FlotillaError> add(
+            Draft draft, NewPartitions requested, PartitionLimit limit, int createdSoFar, long seed) {
+        Optional<FlotillaError> invalid = validate(draft, requested, createdSoFar);
+        List<List<Integer>> placed = invalid.isEmpty() ? place(draft, requested, seed) : List.of();
+        invalid = invalid.or(() -> limit.reserveNew(requested.getTopic(), placed));
+        if (invalid.isEmpty()) {
+            create(draft, requested.getTopic(), placed);
+        }
+        return invalid;
     }
 
     private static List<List<Integer>> place(Draft draft, NewPartitions requested, long seed) {

@@ -58,19 +58,12 @@ public final class CreateTopics {
                     names.add(topic.getName()) ? plan.validate() : Optional.of(NewTopic.duplicateName(topic.getName()));
             if (invalid.isEmpty()) {
                 partitions += plan.partitionCount();
-                invalid = partitions > NewTopic.PARTITIONS_PER_REQUEST_MAX
-                        ? Optional.of(NewTopic.tooManyPartitions())
-                        : Optional.empty();
-            }
-            List<List<Integer>> assignments = invalid.isEmpty() ? plan.assignments(seed + i) : List.of();
-            if (invalid.isEmpty() && !image.isInternalTopic(plan.name())) { // exempt, so that coordinators keep working
-                invalid = limit.reserveNew(plan.name(), assignments);
+                invalid = place(draft, plan, limit, partitions, seed + i);
             }
             CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());
             if (invalid.isPresent()) {
                 result.setError(Errors.toMessage(invalid.get()));
             } else {
-                create(draft, plan, assignments);
                 result.setTopic(Topic.newBuilder().setName(topic.getName()).setId(topic.getId()));
             }
             response.addResults(result);
@@ -84,6 +77,24 @@ public final class CreateTopics {
         cache.put(draft, named);
         MetadataImage created = draft.image();
         return draft.accept(() -> result(complete(named, created)));
+    }
+
+    /**
+     * Creates a valid topic, unless it exceeds a limit.
+     *
+     * @param partitions those of the request so far, including this topic's
+     */
+    static Optional<FlotillaError> place(Draft draft, NewTopic plan, PartitionLimit limit, int partitions, long seed) {
+        if (partitions > NewTopic.PARTITIONS_PER_REQUEST_MAX) {
+            return Optional.of(NewTopic.tooManyPartitions());
+        }
+        List<List<Integer>> assignments = plan.assignments(seed);
+        boolean exempt = draft.image().isInternalTopic(plan.name()); // so that coordinators keep working
+        Optional<FlotillaError> exceeded = exempt ? Optional.empty() : limit.reserveNew(plan.name(), assignments);
+        if (exceeded.isEmpty()) {
+            create(draft, plan, assignments);
+        }
+        return exceeded;
     }
 
     private static void create(Draft draft, NewTopic plan, List<List<Integer>> assignments) {

@@ -19,8 +19,12 @@ final class RequestBounds {
 
     /** @throws IllegalArgumentException if the request has too many items */
     static void check(int named) {
-        if (named > ITEMS_MAX) {
-            throw new IllegalArgumentException("the request has " + named + " items, over the limit of " + ITEMS_MAX
+        check(named, ITEMS_MAX);
+    }
+
+    static void check(int named, int limit) {
+        if (named > limit) {
+            throw new IllegalArgumentException("the request has " + named + " items, over the limit of " + limit
                     + "; send the rest in another request");
         }
     }

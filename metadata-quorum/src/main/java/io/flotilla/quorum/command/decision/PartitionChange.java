@@ -27,6 +27,7 @@ public final class PartitionChange {
     private List<Integer> isr;
     private int lastKnownLeader;
     private boolean newLeadership;
+    private boolean newLeaderEpoch;
     private int excludedLeader = PartitionState.NO_LEADER;
     private boolean clearElr;
     private boolean forceEpochBump;
@@ -84,6 +85,12 @@ public final class PartitionChange {
     /** Forces an election and a new leader epoch; the same broker may win. */
     public PartitionChange forceElection() {
         newLeadership = true;
+        return this;
+    }
+
+    /** Starts a new leader epoch without an election, so that the leader stays. */
+    public PartitionChange bumpLeaderEpoch() {
+        newLeaderEpoch = true;
         return this;
     }
 
@@ -157,7 +164,7 @@ public final class PartitionChange {
                     : elected.map(Elected::elr).orElse(nextElr);
             election = elected.map(Elected::kind);
         }
-        boolean leadershipChanges = leader != old.leader() || (newLeadership && old.hasLeader());
+        boolean leadershipChanges = leader != old.leader() || ((newLeadership || newLeaderEpoch) && old.hasLeader());
         PartitionState next = Reassignment.advance(
                 new PartitionState(
                         withInSync(nextIsr),

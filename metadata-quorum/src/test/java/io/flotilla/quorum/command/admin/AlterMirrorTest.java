@@ -1,0 +1,314 @@
+package io.flotilla.quorum.command.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.Mirror;
+import io.flotilla.model.image.MirrorRules;
+import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicMirror;
+import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.MirrorResult;
+import io.flotilla.proto.internal.v1.SourceTopic;
+import io.flotilla.proto.internal.v1.TopicDefaults;
+import io.flotilla.proto.v1.MirrorFinding;
+import io.flotilla.proto.v1.MirrorSettings;
+import io.flotilla.quorum.command.MirrorOperations;
+import io.flotilla.quorum.command.Operations;
+import io.flotilla.quorum.command.TestCluster;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class AlterMirrorTest {
+    private static final MirrorOperations OLD = new MirrorOperations("old", "kafka");
+    private static final MirrorOperations OTHER = new MirrorOperations("other", "kafka");
+
+    private final TestCluster cluster = TestCluster.of(4);
+    private TopicId orders;
+
+    @BeforeEach
+    void mirrorOneTopic() {
+        assertThat(run(OLD.create()).getCreated()).isTrue();
+        run(OLD.sync(source("orders", 2, Map.of("retention.ms", "1000"))));
+        orders = topic("orders").id();
+    }
+
+    @Test
+    void mirrorsNeedTheirFeatureLevel() {
+        TestCluster.atLevel(FeatureRange.MIRRORS - 1, 1).refused(ErrorCode.UNSUPPORTED_VERSION, OLD.create());
+    }
+
+    @Test
+    void creationCanBeRepeatedOnlyWithTheSameSettingsAndSource() {
+        assertThat(unchanged(OLD.create()).getCreated()).isFalse();
+        cluster.refused(ErrorCode.INVALID_REQUEST, OLD.create(settings().setSourceBootstrapServers("[::1]:1")));
+        cluster.refused(ErrorCode.INCONSISTENT_CLUSTER_ID, new MirrorOperations("old", "another").create());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "host", "host:0", "host:65536", "host:1,", "a b:1", "SSL://host:1", "u:secret@host:1"})
+    void invalidAddressesAreRejected(String addresses) {
+        MirrorSettings.Builder settings = settings().setSourceBootstrapServers(addresses);
+
+        cluster.refused(ErrorCode.INVALID_REQUEST, OLD.alter(settings));
+        assertThat(cluster.run(OTHER.create(settings)).getError().getMessage())
+                .contains("source address")
+                .doesNotContain("secret");
+    }
+
+    @Test
+    void namesSettingsOperationsAndMirrorsAreBounded() {
+        cluster.refused(ErrorCode.INVALID_REQUEST, new MirrorOperations("../old", "kafka").create());
+        cluster.refused(ErrorCode.INVALID_REQUEST, OLD.alter(settings().setThrottleBytesPerSecond(-1)));
+        cluster.refused(
+                ErrorCode.INVALID_REQUEST,
+                OLD.alter(settings().setGroups("g".repeat(MirrorRules.SETTING_LENGTH_MAX + 1))));
+        cluster.refused(
+                ErrorCode.INVALID_REQUEST, OLD.stop(orders, "", new int[MirrorRules.STOPPED_PARTITIONS_MAX + 1]));
+        cluster.refused(
+                ErrorCode.INVALID_REQUEST,
+                OLD.sync(IntStream.rangeClosed(0, MirrorRules.SYNCED_TOPICS_MAX)
+                        .mapToObj(i -> source("t" + i, 1))
+                        .toArray(SourceTopic.Builder[]::new)));
+        for (int i = 1; i < MirrorRules.MIRRORS_MAX; i++) {
+            run(new MirrorOperations("m" + i, "kafka").create());
+        }
+        cluster.refused(ErrorCode.POLICY_VIOLATION, OTHER.create());
+        unchanged(OLD.create());
+    }
+
+    @Test
+    void alterKeepsTheSettingsThatItDoesNotName() {
+        run(OLD.alter(settings().setSourceBootstrapServers("[::1]:9092, localhost:9093")));
+        run(OLD.pause(true));
+
+        assertThat(cluster.image().mirrors().get("old").settings())
+                .isEqualTo(new Mirror.Settings("[::1]:9092, localhost:9093", ".*", "", ".*", false, 0, true));
+    }
+
+    @Test
+    void aNewTopicTakesTheLocalDefaults() {
+        run(OLD.sync(source("logs", 3))
+                .setTopicDefaults(
+                        TopicDefaults.newBuilder().setReplicationFactor(2).putConfigs("durability", "replicated")));
+
+        assertThat(topic("logs").isMirrored()).isTrue();
+        assertThat(topic("logs").configs()).containsEntry("durability", "replicated");
+        assertThat(topic("logs").partitions()).hasSize(3).allMatch(state -> state.replicationFactor() == 2);
+    }
+
+    @Test
+    void syncAddsPartitionsAndReplacesOnlyTheCopiedConfigs() {
+        run(cluster.config(orders, "min.insync.replicas", "3"));
+        Map<String, String> configs = Map.of("cleanup.policy", "compact", "min.insync.replicas", "1");
+
+        run(OLD.sync(source("orders", 5, configs)));
+
+        assertThat(topic("orders").partitions()).hasSize(5);
+        assertThat(topic("orders").configs())
+                .isEqualTo(Map.of("cleanup.policy", "compact", "min.insync.replicas", "3", "durability", "synced"));
+        assertThat(unchanged(OLD.sync(source("orders", 4, configs))).getFindingsList())
+                .isEmpty();
+    }
+
+    @Test
+    void syncNeverTakesOverAnotherTopic() {
+        cluster.topic("local", Map.of(), 1);
+        run(OTHER.create());
+        run(OTHER.sync(source("theirs", 1)));
+        SourceTopic.Builder recreated = MirrorOperations.source(cluster, "orders", 9, 2);
+
+        MirrorResult result = unchanged(
+                OLD.sync(source("local", 9), source("theirs", 9), recreated, source("__consumer_offsets", 9)));
+
+        assertThat(result.getFindingsList())
+                .allMatch(MirrorFinding::getBlocking)
+                .extracting(MirrorFinding::getProblem)
+                .containsExactly(
+                        "it already exists in this cluster",
+                        "it belongs to mirror 'other'",
+                        "it was deleted and re-created in the source",
+                        "the name is reserved for an internal topic");
+        unchanged(OTHER.stop(orders, "diverged", 0));
+        cluster.refused(ErrorCode.POLICY_VIOLATION, OTHER.promote(orders, -1, false));
+    }
+
+    @Test
+    void theSourceIdIsPinnedOnceTheSourceHasOne() {
+        run(OLD.sync(source("logs", 1).clearSourceTopicId()));
+        assertThat(run(OLD.sync(source("logs", 1))).getFindingsList()).isEmpty();
+
+        assertThat(unchanged(OLD.sync(MirrorOperations.source(cluster, "logs", 2, 2)))
+                        .getFindingsList())
+                .hasSize(1);
+    }
+
+    @Test
+    void rejectedTopicsAndConfigsDoNotFailTheOthers() {
+        Operations.run(cluster, Operations.brokerConfig(BrokerConfigsImage.ALL, "max.partitions", "6"));
+
+        MirrorResult result =
+                run(OLD.sync(source("orders", 4, Map.of("retention.ms", "x")), source("large", 3), source("small", 2)));
+
+        assertThat(result.getFindingsList())
+                .extracting(MirrorFinding::getResource)
+                .containsExactly("topic orders", "topic large");
+        assertThat(topic("orders").partitions()).hasSize(4);
+        assertThat(cluster.image().topics().byName()).containsOnlyKeys("orders", "small");
+    }
+
+    @Test
+    void staleOperationsChangeNothingAfterAPausePromotionOrDeletion() {
+        Command.Builder stale = OLD.sync(source("orders", 9), source("logs", 1));
+        run(OLD.pause(true));
+        unchanged(stale);
+
+        run(OLD.pause(false));
+        run(OLD.promote(orders, 7, false));
+        unchanged(OLD.sync(source("orders", 9)));
+        unchanged(OLD.stop(orders, "diverged", 0));
+
+        run(OLD.promote(orders, 7, true));
+        run(OLD.pause(false));
+        unchanged(stale);
+
+        run(OLD.delete(false));
+        cluster.refused(ErrorCode.RESOURCE_NOT_FOUND, stale);
+    }
+
+    @Test
+    void aPartitionKeepsItsFirstReasonUntilTheMirrorIsResumed() {
+        run(OLD.stop(orders, "truncated", 1));
+        unchanged(OLD.stop(orders, "again", 1, 2, -1));
+        run(OLD.alter(settings().setThrottleBytesPerSecond(1)));
+        assertThat(state().stopped()).isEqualTo(Map.of(1, "truncated"));
+
+        run(OLD.pause(false));
+        assertThat(state().stopped()).isEmpty();
+    }
+
+    @Test
+    void storedReasonsAreBounded() {
+        String longest = "x".repeat(MirrorRules.REASON_LENGTH_MAX - 1) + Character.toString(0x1F600);
+        run(OLD.sync(source("orders", 40)));
+
+        run(OLD.stop(orders, longest + "more", IntStream.range(0, 40).toArray()));
+
+        assertThat(state().stopped().values())
+                .hasSize(40)
+                .filteredOn(longest::equals)
+                .hasSize(AlterMirror.REASONS_MAX);
+    }
+
+    @Test
+    void promotionBumpsTheLeaderEpochOnceAndKeepsALeaderThatIsNotPreferred() {
+        run(cluster.replaceLeader(orders, cluster.partition(orders).replicaIds().get(1)));
+        cluster.shrinkOrExpand(orders, cluster.partition(orders).replicaIds().toArray(Integer[]::new));
+        PartitionState before = cluster.partition(orders);
+
+        run(OLD.promote(orders, 7, true));
+        unchanged(OLD.promote(orders, 9, true));
+
+        assertThat(state().promotedEndOffsetSum()).hasValue(7);
+        assertThat(cluster.partition(orders).leader())
+                .isEqualTo(before.replicaIds().get(1));
+        assertThat(cluster.partition(orders).leaderEpoch()).isEqualTo(before.leaderEpoch() + 1);
+    }
+
+    @Test
+    void promotionLeavesNoTopicBehindAndNeedsForceAfterAStop() {
+        run(OLD.sync(source("logs", 1)));
+        cluster.refused(ErrorCode.POLICY_VIOLATION, OLD.promote(orders, 7, true));
+        run(OLD.stop(orders, "truncated", 0));
+        cluster.refused(ErrorCode.POLICY_VIOLATION, OLD.promote(orders, 7, false));
+
+        run(OLD.promote(orders, -1, false));
+
+        assertThat(topic("orders").isMirrored()).isFalse();
+        assertThat(state().stopped()).isEmpty();
+    }
+
+    @Test
+    void deletionNeedsForceWhileATopicIsMirroredAndKeepsTheTopic() {
+        cluster.refused(ErrorCode.POLICY_VIOLATION, OLD.delete(false));
+
+        run(OLD.delete(true));
+
+        assertThat(cluster.image().mirrors()).isEmpty();
+        assertThat(topic("orders").mirror()).isEmpty();
+        assertThat(topic("orders").partitions()).allMatch(state -> state.leaderEpoch() == 1);
+    }
+
+    @Test
+    void usersChangeWhatIsCopiedOnlyAfterThePromotion() {
+        cluster.refused(ErrorCode.POLICY_VIOLATION, cluster.config(orders, "retention.ms", "5"));
+        unchanged(cluster.config(orders, "retention.ms", "1000"));
+        unchanged(Operations.command(Operations.deleting(Operations.topicConfig("orders", "retention.ms", ""))));
+        assertThat(Operations.run(cluster, Operations.partitions("orders", 3))
+                        .getCreatePartitions()
+                        .getResults(0)
+                        .getError()
+                        .getMessage())
+                .contains("mirror 'old' copies the partition count");
+
+        run(OLD.promote(orders, 0, false));
+        run(cluster.config(orders, "retention.ms", "5"));
+        Operations.run(cluster, Operations.partitions("orders", 3));
+        assertThat(topic("orders").partitions()).hasSize(3);
+    }
+
+    @Test
+    void aMirroredTopicCanBeReassignedAndIsCopiedAgainAfterItsDeletion() {
+        assertThat(Operations.reassigned(cluster, "orders", 1, 2, 3, 4)).isEmpty();
+        Command.Builder delete = Command.newBuilder();
+        delete.getDeleteTopicsBuilder().addTopicsBuilder().setName("orders");
+        run(delete);
+
+        run(OLD.sync(MirrorOperations.source(cluster, "orders", 1, 2)));
+
+        assertThat(topic("orders").id()).isNotEqualTo(orders);
+        assertThat(topic("orders").isMirrored()).isTrue();
+        unchanged(OLD.stop(orders, "re-created", 0));
+    }
+
+    private static MirrorSettings.Builder settings() {
+        return MirrorSettings.newBuilder();
+    }
+
+    private SourceTopic.Builder source(String name, int partitions) {
+        return source(name, partitions, Map.of());
+    }
+
+    private SourceTopic.Builder source(String name, int partitions, Map<String, String> configs) {
+        SourceTopic.Builder source = MirrorOperations.source(cluster, name, partitions, 1);
+        source.getTopicBuilder().putAllConfigs(configs);
+        return source;
+    }
+
+    private MirrorResult run(Command.Builder command) {
+        return cluster.accepted(command).getAdminister().getMirror();
+    }
+
+    private MirrorResult unchanged(Command.Builder command) {
+        long revision = cluster.image().revision();
+        MirrorResult result = run(command);
+        assertThat(cluster.image().revision()).isEqualTo(revision);
+        return result;
+    }
+
+    private TopicImage topic(String name) {
+        return cluster.image().topics().named(name).orElseThrow();
+    }
+
+    private TopicMirror state() {
+        return topic("orders").mirror().orElseThrow();
+    }
+}

@@ -1,0 +1,114 @@
+package io.flotilla.model.image;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.id.TopicName;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * The limits of mirrors. The controller enforces them, and brokers check them before they contact a source. Log replay
+ * depends on them, so changing one needs a new feature level.
+ */
+public final class MirrorRules {
+    public static final int MIRRORS_MAX = 16;
+
+    /** The most characters in a pattern, in the list of addresses, and in the source's cluster id. */
+    public static final int SETTING_LENGTH_MAX = 4096;
+
+    /** The most topics that one operation creates or updates. With their configs, they must fit one command. */
+    public static final int SYNCED_TOPICS_MAX = 500;
+
+    /** The most partitions that one operation stops. */
+    public static final int STOPPED_PARTITIONS_MAX = 500;
+
+    /** The most topics that one operation promotes. */
+    public static final int PROMOTED_TOPICS_MAX = 10_000;
+
+    /** A longer reason for stopping a partition is truncated. */
+    public static final int REASON_LENGTH_MAX = 500;
+
+    private static final Pattern ADDRESS = Pattern.compile("([\\w.-]+|\\[[\\w:.%]+]):[1-9]\\d{0,4}");
+
+    private MirrorRules() {}
+
+    /** Why the mirror cannot be created; empty if it can, or if it exists with these settings. */
+    public static Optional<FlotillaError> validateCreation(MetadataImage image, String name, Mirror.Settings settings) {
+        Mirror existing = image.mirrors().get(name);
+        if (existing != null && !existing.settings().equals(settings)) {
+            return invalid(
+                    "mirror '" + name + "' already exists with other settings; alter it, or choose another name");
+        }
+        if (existing == null && image.mirrors().size() >= MIRRORS_MAX) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.POLICY_VIOLATION,
+                    "the cluster has " + MIRRORS_MAX + " mirrors, which is the limit; delete one, or add the topics to"
+                            + " an existing one"));
+        }
+        return validateName(name).or(() -> validate(settings));
+    }
+
+    public static Optional<FlotillaError> validateName(String name) {
+        return TopicName.validate(name).flatMap(message -> invalid(message.replaceFirst("topic name", "mirror name")));
+    }
+
+    /** Leaves the syntax of the patterns to the brokers, because log replay must not depend on a version of RE2. */
+    public static Optional<FlotillaError> validate(Mirror.Settings settings) {
+        if (settings.throttleBytesPerSecond() < 0) {
+            return invalid("the throttle is " + settings.throttleBytesPerSecond()
+                    + " bytes per second; give a positive rate, or 0 for no limit");
+        }
+        if (settings.topics().isEmpty()) {
+            return invalid("the pattern of topics is empty; use '.*' to copy all topics");
+        }
+        return validateLength("the pattern of topics", settings.topics())
+                .or(() -> validateLength("the pattern of excluded topics", settings.excludeTopics()))
+                .or(() -> validateLength("the pattern of groups", settings.groups()))
+                .or(() -> validateLength("the list of source addresses", settings.sourceBootstrapServers()))
+                .or(() -> validateAddresses(settings.sourceBootstrapServers()));
+    }
+
+    public static Optional<FlotillaError> validateLength(String subject, String value) {
+        return value.length() <= SETTING_LENGTH_MAX
+                ? Optional.empty()
+                : invalid(subject + " has " + value.length() + " characters; at most " + SETTING_LENGTH_MAX
+                        + " are allowed");
+    }
+
+    private static Optional<FlotillaError> validateAddresses(String addresses) {
+        if (addresses.contains("@")) { // not echoed, since it may hold a password
+            return invalid("a source address contains '@'; give HOST:PORT, and put credentials in the brokers' file");
+        }
+        for (String address : addresses.split(",", -1)) {
+            if (!ADDRESS.matcher(address.trim()).matches()) {
+                return invalid("source address '" + address + "' is not HOST:PORT; separate several with commas");
+            }
+            try {
+                Endpoint.parse(address);
+            } catch (IllegalArgumentException e) {
+                return invalid("source address '" + address + "': " + e.getMessage());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The error for a name that no mirror has. */
+    public static FlotillaError notFound(String name) {
+        return validateName(name)
+                .orElseGet(() -> FlotillaError.notApplied(
+                        ErrorCode.RESOURCE_NOT_FOUND, "there is no mirror named '" + name + "'"));
+    }
+
+    /** Whether a mirrored topic takes this config from its source. Those that concern replicas and disks stay local. */
+    public static boolean isCopied(TopicConfigKey key) {
+        return switch (key) {
+            case DURABILITY, MIN_INSYNC_REPLICAS, UNCLEAN_LEADER_ELECTION_ENABLE, ADD_REPLICAS_ON_UNCORDON -> false;
+            default -> key.hasEffect();
+        };
+    }
+
+    private static Optional<FlotillaError> invalid(String message) {
+        return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, message));
+    }
+}
