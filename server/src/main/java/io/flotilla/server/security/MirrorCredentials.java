@@ -62,8 +62,7 @@ public final class MirrorCredentials {
             return Sources.parse(file.values().getOrDefault("bootstrap.servers", ""));
         } catch (FlotillaException quotesTheValue) {
             throw new InputFileException(
-                    path,
-                    "bootstrap.servers must list the source as host:port,host:port, without quotes or a comment");
+                    path, "bootstrap.servers must list the source as host:port,host:port, without quotes or a comment");
         }
     }
 }
