@@ -18,15 +18,19 @@ import io.flotilla.broker.replication.replica.LogManager;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.data.DataPath;
+import io.flotilla.broker.request.api.data.MirrorLogs;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.broker.request.api.metadata.WatchManager;
 import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.request.api.transaction.TransactionApi;
+import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.rpc.CatchUpInterceptor;
 import io.flotilla.broker.storage.disk.DiskProbe;
 import io.flotilla.broker.storage.scrub.ReplicaComparator;
+import io.flotilla.kafka.mirror.fetch.FetcherPorts;
+import io.flotilla.kafka.mirror.fetch.MirrorFetchers;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -65,6 +69,7 @@ public final class Broker {
     final WatchManager watch;
     final MetadataFollower follower;
     final BrokerServices services;
+    final MirrorFetchers mirrorFetchers;
     private final BrokerContext base;
     private final LogManager logs;
     private final BrokerLifecycle lifecycle;
@@ -134,6 +139,25 @@ public final class Broker {
                 base, engine, groups, transactions, new KvStoreClient(kvRouter, base.clock), watch, rpc);
         base.applied.addListeners(change -> services.gatewayChannels.abortCallsToFenced(
                 change.before().brokers(), change.after().brokers(), config.nodeId()));
+        this.mirrorFetchers = mirrorFetchers(base, services.clientPath);
+    }
+
+    private static MirrorFetchers mirrorFetchers(BrokerContext base, DataPath path) {
+        // Each response is in memory twice while it is converted.
+        var memory = new MemoryPool(base.budget.limitBytes() / 16, bytes -> base.budget.addPooled(2 * bytes));
+        var fetchers = new MirrorFetchers(
+                base.config.nodeId(),
+                new FetcherPorts(
+                        base.ports.sources(),
+                        new MirrorLogs(path),
+                        base.forwarder,
+                        base.image,
+                        base.ports.mirrorLoop(),
+                        base.ports.mirrorConverters(),
+                        memory,
+                        base.clock));
+        base.applied.addListeners(fetchers);
+        return fetchers;
     }
 
     private static LifecycleSettings lifecycleSettings(NodeConfig config) {
@@ -162,7 +186,7 @@ public final class Broker {
         peerClocks.stop();
         services.shares.partitions.stop();
         base.coordinators.stop();
-        return engine.stop();
+        return mirrorFetchers.stop().thenCompose(stopped -> engine.stop());
     }
 
     /** Closes the partition loops and the connections to other nodes. */

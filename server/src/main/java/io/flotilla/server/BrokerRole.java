@@ -31,6 +31,7 @@ import io.flotilla.server.metrics.FetchSessionMetrics;
 import io.flotilla.server.metrics.GroupLagMetrics;
 import io.flotilla.server.metrics.KvMetrics;
 import io.flotilla.server.metrics.MetricGroup;
+import io.flotilla.server.metrics.MirrorMetrics;
 import io.flotilla.server.metrics.ReplicaMetrics;
 import io.flotilla.server.security.NodeSecurity;
 import io.grpc.ServerInterceptors;
@@ -312,6 +313,7 @@ final class BrokerRole implements AutoCloseable {
                 broker.transactions.metrics(),
                 broker.services.shares.metrics(),
                 new KvMetrics(broker.kv),
+                new MirrorMetrics(broker.mirrorFetchers::stats),
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
     }
 

@@ -1,0 +1,58 @@
+package io.flotilla.kafka.mirror.fetch;
+
+import io.flotilla.model.time.Clock;
+import java.util.concurrent.TimeUnit;
+
+/** How far a partition is behind its source, by this broker's clock: producers choose the records' timestamps. */
+final class CopyLag {
+    private final Clock clock;
+    private long end;
+    private long sourceEnd = -1;
+    private boolean caughtUp;
+
+    /** The copy has all that the source had at this time. Initially, when this broker became the leader. */
+    private long completeAtNanos;
+
+    /** The source's end at {@link #targetAtNanos}. A busy partition passes it without ever catching up. */
+    private long target;
+
+    private long targetAtNanos;
+
+    CopyLag(Clock clock) {
+        this.clock = clock;
+        this.completeAtNanos = clock.nanos();
+        this.targetAtNanos = completeAtNanos;
+    }
+
+    void onProgress(long newEnd, long newSourceEnd) {
+        end = newEnd;
+        sourceEnd = newSourceEnd;
+        if (end >= target) {
+            completeAtNanos = caughtUp ? clock.nanos() : targetAtNanos;
+            target = sourceEnd;
+            targetAtNanos = clock.nanos();
+        }
+        caughtUp = end >= sourceEnd;
+    }
+
+    void onContactLost() {
+        if (caughtUp) {
+            caughtUp = false;
+            completeAtNanos = clock.nanos();
+            targetAtNanos = completeAtNanos;
+        }
+    }
+
+    /** The source's last known high watermark, or -1. */
+    long sourceEnd() {
+        return sourceEnd;
+    }
+
+    long offsets() {
+        return Math.max(0, sourceEnd - end);
+    }
+
+    long ms() {
+        return caughtUp ? 0 : TimeUnit.NANOSECONDS.toMillis(clock.nanos() - completeAtNanos);
+    }
+}
