@@ -278,7 +278,9 @@ host_start() {
   if has_unit "$1"; then
     start_unit "$1" "$launcher" >"$home/pid"
   else
-    FLOTILLA_LOG_FILE=$home/server.log setsid nohup "$launcher" server "$home/server.properties" >>"$home/server.out" 2>&1 </dev/null &
+    # Nodes that share a host cannot share the ports in Kafka's variables.
+    JMX_PORT='' KAFKA_JMX_OPTS='' KAFKA_OPTS='' FLOTILLA_LOG_FILE=$home/server.log \
+      setsid nohup "$launcher" server "$home/server.properties" >>"$home/server.out" 2>&1 </dev/null &
     echo $! >"$home/pid"
   fi
 }

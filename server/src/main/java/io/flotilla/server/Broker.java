@@ -110,6 +110,7 @@ public final class Broker {
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
         base.applied.addListeners(
                 engine.replicas(),
+                base.topicNames, // before a coordinator can write a new topic's id
                 base.coordinators,
                 base.image,
                 base.calls,

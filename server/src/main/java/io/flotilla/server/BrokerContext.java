@@ -4,6 +4,7 @@ import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.membership.clock.BrokerClock;
 import io.flotilla.broker.membership.metadata.AppliedMetadata;
 import io.flotilla.broker.membership.metadata.KnownVoters;
+import io.flotilla.broker.membership.metadata.TopicNameCache;
 import io.flotilla.broker.membership.registration.ActiveController;
 import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.broker.membership.registration.ProducerIds;
@@ -34,6 +35,7 @@ public final class BrokerContext {
     final NodeSecurity security;
     final BrokerIncarnation incarnation = new BrokerIncarnation();
     final AppliedImage image = new AppliedImage();
+    final TopicNameCache topicNames = new TopicNameCache();
     final InFlightCalls calls = new InFlightCalls(image);
     final ReplicaRegistry registry = new ReplicaRegistry();
     final BrokerTraffic traffic;

@@ -26,6 +26,7 @@ import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.VotersFile;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.http.api.Backend;
+import io.flotilla.server.jmx.BrokerBeans;
 import io.flotilla.server.metrics.ClockMetrics;
 import io.flotilla.server.metrics.FetchSessionMetrics;
 import io.flotilla.server.metrics.GroupLagMetrics;
@@ -49,6 +50,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -257,6 +259,7 @@ final class BrokerRole implements AutoCloseable {
                         services.metadata,
                         services.isolation),
                 base.revisions,
+                base.topicNames,
                 base.budget,
                 base.ports.messages(),
                 base.security.clients(listener),
@@ -306,7 +309,7 @@ final class BrokerRole implements AutoCloseable {
                 base.traffic,
                 network.metrics(broker.watch),
                 new FetchSessionMetrics(fetchSessions),
-                new ReplicaMetrics(base.config.nodeId(), base.image, base.registry, broker.engine::queued),
+                replicaMetrics(),
                 directories.metrics(),
                 new ClockMetrics(base.clock),
                 broker.groups.metrics(),
@@ -315,6 +318,32 @@ final class BrokerRole implements AutoCloseable {
                 new KvMetrics(broker.kv),
                 new MirrorMetrics(broker.mirrorFetchers::stats),
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
+    }
+
+    private ReplicaMetrics replicaMetrics() {
+        return new ReplicaMetrics(base.config.nodeId(), base.image, base.registry, broker.engine::queued);
+    }
+
+    BrokerBeans beans(BooleanSupplier stopping) {
+        CompletableFuture<Void> ready = broker.lifecycle().ready();
+        Supplier<BrokerBeans.State> state = () -> {
+            if (stopping.getAsBoolean()) {
+                return BrokerBeans.State.PENDING_CONTROLLED_SHUTDOWN;
+            }
+            if (!recovery.done().isDone()) {
+                return BrokerBeans.State.RECOVERY;
+            }
+            return ready.isDone() ? BrokerBeans.State.RUNNING : BrokerBeans.State.STARTING;
+        };
+        return new BrokerBeans(
+                base.config.nodeId(),
+                state,
+                base.image,
+                base.registry,
+                directories.all(),
+                base.traffic,
+                replicaMetrics(),
+                new FetchSessionMetrics(fetchSessions));
     }
 
     /** Ready once the broker is registered and unfenced, unless it gets no metadata or a disk is stalled. */

@@ -41,6 +41,7 @@ import io.flotilla.quorum.rpc.QuorumService;
 import io.flotilla.quorum.rpc.RaftCommands;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.http.Health;
+import io.flotilla.server.jmx.ControllerBeans;
 import io.flotilla.server.metrics.ClusterMetrics;
 import io.flotilla.server.metrics.ElectionCounts;
 import io.flotilla.server.metrics.MetricGroup;
@@ -87,12 +88,16 @@ final class ControllerRole implements AutoCloseable {
     private final LeaderFailureDetector leaderDetector;
     private final List<BindableService> services;
     private final List<MetricGroup> metrics;
+    private final ControllerBeans beans;
     private final CommittedMetadata metadata;
 
     private record MetricSources(CommittedMetadata metadata, ElectionCounts elections) {
+        ClusterMetrics.Sources cluster(MetadataRaft raft, ActiveController active) {
+            return new ClusterMetrics.Sources(raft::isLeader, raft::status, metadata::image, active::appliedByAll);
+        }
+
         List<MetricGroup> metrics(MetadataRaft raft, ActiveController active) {
-            ClusterMetrics cluster = new ClusterMetrics(
-                    new ClusterMetrics.Sources(raft::isLeader, raft::status, metadata::image, active::appliedByAll));
+            ClusterMetrics cluster = new ClusterMetrics(cluster(raft, active));
             MetricGroup disk = readings -> readings.gauge(
                     "quorum_disk_stalled",
                     "1 while the metadata disk of this controller is stalled.",
@@ -119,6 +124,7 @@ final class ControllerRole implements AutoCloseable {
         this.services = services;
         this.metadata = sources.metadata();
         this.metrics = sources.metrics(raft, active);
+        this.beans = new ControllerBeans(sources.cluster(raft, active), sources.elections());
     }
 
     /**
@@ -420,6 +426,10 @@ final class ControllerRole implements AutoCloseable {
 
     List<MetricGroup> metrics() {
         return metrics;
+    }
+
+    ControllerBeans beans() {
+        return beans;
     }
 
     /** Ready once this voter knows a leader and has nearly caught up, unless its disk is stalled. */

@@ -14,6 +14,7 @@ import io.flotilla.server.http.HttpSecurity;
 import io.flotilla.server.http.Router;
 import io.flotilla.server.http.api.HttpApi;
 import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.jmx.JmxReporter;
 import io.flotilla.server.security.NodeSecurity;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
@@ -111,6 +112,7 @@ final class Node implements AutoCloseable {
             }
             pages.onRoleStarted("controller", controller::health, controller.metrics());
         }
+        openJmx(threads, clock, brokerRole);
         PeerTransport replication = brokerRole == null ? null : brokerRole.newReplicationTransport();
         // Opened before log recovery ends, so that the quorum can form: after a power loss, recovery takes minutes.
         listen(
@@ -131,6 +133,21 @@ final class Node implements AutoCloseable {
             brokerRole.start();
             opened(httpApi.serve(brokerRole.httpBackend()));
         }
+    }
+
+    private void openJmx(NodeThreads threads, Clock clock, @Nullable BrokerRole brokerRole) {
+        if (!JmxReporter.isEnabled()) {
+            return;
+        }
+        JmxReporter reporter = opened(new JmxReporter(clock));
+        if (controller != null) {
+            reporter.addController(controller.beans());
+        }
+        if (brokerRole != null) {
+            reporter.addBroker(brokerRole.beans(() -> stopping));
+        }
+        var unused = threads.single("jmx")
+                .scheduleWithFixedDelay(reporter::tick, 0, JmxReporter.TICK_MS, TimeUnit.MILLISECONDS);
     }
 
     private NodeSecurity openSecurity(NodeThreads threads, Clock clock) throws StartupException {

@@ -3,6 +3,7 @@ package io.flotilla.gateway.rpc;
 import io.flotilla.broker.replication.partition.request.Cancellation;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.FetchParams;
+import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.FetchApi;
 import io.flotilla.broker.request.network.MessagePool;
@@ -22,6 +23,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.proto.v1.IsolationLevel;
+import io.flotilla.proto.v1.TopicRef;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -103,9 +105,10 @@ record LocalFetchTransport(
             IsolationLevel isolation = readCommitted
                     ? IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
                     : IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED;
-            PendingFetch fetch = new PendingFetch(this, command);
+            var request = GrpcFetchTransport.request(command, false, isolation);
+            PendingFetch fetch = new PendingFetch(this, command, request.getTopic());
             pending.add(fetch);
-            api.fetch(GrpcFetchTransport.request(command, false, isolation), caller, fetch.sentNanos, fetch);
+            api.fetch(request, caller, fetch.sentNanos, fetch);
         }
 
         void deliver(PendingFetch fetch, FetchResult response) {
@@ -126,12 +129,14 @@ record LocalFetchTransport(
     private final class PendingFetch implements FetchApi.Callback {
         private final LocalStream stream;
         private final FetchCommand command;
+        private final TopicRef topic;
         private final long sentNanos = path.clock().nanos();
 
         /** Completes if the stream closes first. Cleanup cannot wait for the loop, which then drops its tasks. */
         private final CompletableFuture<@Nullable Void> cancelled = new CompletableFuture<>();
 
-        PendingFetch(LocalStream stream, FetchCommand command) {
+        PendingFetch(LocalStream stream, FetchCommand command, TopicRef topic) {
+            this.topic = topic;
             this.stream = stream;
             this.command = command;
         }
@@ -194,6 +199,9 @@ record LocalFetchTransport(
                     // A long poll's response is small, and would pin a whole slab while its client is stalled.
                     MessagePool.Lease copy = copy(slice, command.maxWait().waitMsMax() > 0 ? MessagePool.NONE : pool);
                     path.readers().onCopied(slice);
+                    path.events()
+                            .onPartitionRead(
+                                    TopicReference.of(topic), copy.bytes().remaining());
                     var unused = cancelled.thenRun(copy::close);
                     respond(new FetchResult(
                             command.correlationId(),

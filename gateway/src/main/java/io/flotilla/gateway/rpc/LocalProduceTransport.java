@@ -160,6 +160,7 @@ final class LocalProduceTransport implements ProduceTransport {
 
             @Override
             public void onFailed(FlotillaError error) {
+                path.events().onProduceFailed(error.code());
                 respond(new ProduceResult(correlationId, -1, -1, -1, Durability.SYNCED, false, error));
             }
 

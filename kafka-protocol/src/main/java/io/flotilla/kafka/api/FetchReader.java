@@ -137,7 +137,7 @@ final class FetchReader {
         int allowance = records.memory().responseAllowance();
         while (index < partitions.size()) {
             FetchedPartition partition = current();
-            SliceReader reader = partition.reader(records, options);
+            SliceReader reader = partition.reader(records, options, context.topicNames());
             SliceReader.Limit size = share(limits.sizeBytes, bytes, partition.bytesMax);
             SliceReader.Limit memory = share(allowance, memoryBytes, Integer.MAX_VALUE);
             // A step that follows a pause runs on a thread that may wait for this slice.

@@ -1,5 +1,6 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.membership.metadata.TopicNameCache;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.FetchParams;
@@ -9,10 +10,12 @@ import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.ReadClass;
 import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.record.OffsetsTopicConverter;
 import io.flotilla.kafka.record.SliceReader;
 import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.InternalTopics;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -151,11 +154,16 @@ final class FetchedPartition {
     }
 
     /** The reader that adds the available batches to the response, until {@link #release}. */
-    SliceReader reader(StoredRecords.Factory factory, SliceReader.Options options) {
+    SliceReader reader(StoredRecords.Factory factory, SliceReader.Options options, TopicNameCache names) {
         if (reader == null) {
             StoredRecords records = factory.create();
             response.setRecords(records);
-            reader = new SliceReader(slice(), records, options);
+            String topic =
+                    key().topic().id().flatMap(names::find).orElse(key().topic().name());
+            var converter = topic.equals(InternalTopics.CONSUMER_OFFSETS)
+                    ? new OffsetsTopicConverter(names::find, fetchOffset)
+                    : null;
+            reader = new SliceReader(slice(), records, options, converter);
         }
         return reader;
     }

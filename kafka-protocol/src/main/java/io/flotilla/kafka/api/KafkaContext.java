@@ -1,6 +1,7 @@
 package io.flotilla.kafka.api;
 
 import com.google.common.base.Ascii;
+import io.flotilla.broker.membership.metadata.TopicNameCache;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.data.DataPath;
@@ -42,6 +43,7 @@ public record KafkaContext(
         DataPath data,
         Apis apis,
         RevisionWaiter revisions,
+        TopicNameCache topicNames,
         MemoryBudget budget,
         MessagePool messages,
         ClientSecurity security,

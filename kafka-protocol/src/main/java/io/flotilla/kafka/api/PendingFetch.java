@@ -33,6 +33,7 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
@@ -301,6 +302,9 @@ final class PendingFetch {
         List<PartitionData> results = new ArrayList<>();
         for (FetchedPartition partition : partitions) {
             boolean hasRecords = FetchResponse.recordsSize(partition.response) > 0;
+            if (partition.response.errorCode() == Errors.NONE.code()) {
+                context.data().events().onPartitionRead(partition.key().topic(), partition.sizeBytes());
+            }
             if (session.onResponse(partition.wanted, partition.response, hasRecords, incremental)) {
                 if (!partition.key().topic().equals(topic)) {
                     topic = partition.key().topic();

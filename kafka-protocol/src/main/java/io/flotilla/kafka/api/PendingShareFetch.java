@@ -4,6 +4,7 @@ import io.flotilla.broker.coordinator.share.AcquireResult;
 import io.flotilla.broker.coordinator.share.ShareLogReader;
 import io.flotilla.broker.coordinator.share.core.AcquireParams;
 import io.flotilla.broker.coordinator.share.core.Acquisition;
+import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.kafka.record.AcquiredBatchReader;
 import io.flotilla.model.call.CallContext;
@@ -197,6 +198,8 @@ final class PendingShareFetch {
         context.shares().undo(session.group, partition, batches.nextOffset());
         if (batches.records().sizeInBytes() > 0) {
             context.data().events().onSent(batches.records().sizeInBytes());
+            var topic = new TopicReference("", Optional.of(partition.partition().topic()));
+            context.data().events().onPartitionRead(topic, batches.records().sizeInBytes());
             response.setRecords(
                     partition.partition(),
                     batches.records(),

@@ -329,6 +329,7 @@ final class ProduceHandler {
         @Override
         public void onFailed(FlotillaError cause) {
             FlotillaError error = isGap(cause) && followsRetriableFailure() ? RETRY_IN_ORDER : cause;
+            context.data().events().onProduceFailed(error.code());
             Errors code = KafkaErrors.ofProduce(error, version);
             result.setErrorCode(code.code()).setErrorMessage(KafkaErrors.message(error));
             if (code == Errors.NOT_LEADER_OR_FOLLOWER && version >= LEADER_HINT_VERSION) {

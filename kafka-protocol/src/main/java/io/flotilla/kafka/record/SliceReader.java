@@ -24,7 +24,7 @@ import org.xerial.snappy.SnappyError;
  *   <li>One that was aborted or has no records is left out, because kafka-go panics on consecutive empty batches.
  *   <li>A large Kafka-encoded one is sent from the file. In a trusted slice of such batches, only its header is read.
  *   <li>Any other Kafka-encoded one is copied.
- *   <li>The rest go through a {@link FetchConverter}.
+ *   <li>The rest go through a {@link FetchConverter} or an {@link OffsetsTopicConverter}.
  * </ol>
  *
  * <p>R19: every batch that is read is verified. Not every Kafka consumer checks CRCs, and conversion computes a new
@@ -42,6 +42,7 @@ public final class SliceReader {
 
     private final StoredRecords records;
     private final Options options;
+    private final @Nullable OffsetsTopicConverter offsetsConverter;
     private @Nullable FetchConverter converter;
     private LogSlice slice;
 
@@ -114,6 +115,13 @@ public final class SliceReader {
     }
 
     public SliceReader(LogSlice slice, StoredRecords records, Options options) {
+        this(slice, records, options, null);
+    }
+
+    /** @param offsetsConverter null except for the offsets topic */
+    public SliceReader(
+            LogSlice slice, StoredRecords records, Options options, @Nullable OffsetsTopicConverter offsetsConverter) {
+        this.offsetsConverter = offsetsConverter;
         this.slice = slice;
         this.records = records;
         this.options = options;
@@ -245,6 +253,11 @@ public final class SliceReader {
             if (inFile) {
                 cursor.verify();
                 records.addRegion(cursor.end() - payloadBytes, payloadBytes);
+            } else if (converts && offsetsConverter != null) {
+                addOffsets(offsetsConverter.convert(cursor.readBatch()), size, memory);
+                if (full) {
+                    return;
+                }
             } else {
                 addCopy(cursor.readBatch(), converts, expectedBytes(size, memory));
             }
@@ -254,6 +267,19 @@ public final class SliceReader {
         runBytes = inFile ? 0 : runBytes + storedBytes;
         position = cursor.end();
         nextOffset = cursor.nextOffset();
+    }
+
+    /** The size is known only after the conversion. The client's next fetch continues an incomplete batch. */
+    private void addOffsets(OffsetsTopicConverter.Converted converted, Limit size, Limit memory) {
+        lastBatchBytes = converted.batch().limit();
+        full = exceeds(size, records.sizeInBytes()) || exceeds(memory, copiedBytes);
+        if (!full) {
+            records.addCopy(converted.batch(), 0, lastBatchBytes, expectedBytes(size, memory));
+            copiedBytes += lastBatchBytes;
+            hasRecords = true;
+            gapEnd.limit(0);
+            full = !converted.complete();
+        }
     }
 
     /** The header is unverified. A batch with an unknown codec fits, and then fails verification. */

@@ -113,7 +113,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
     private boolean closed;
     private String clientId = "";
 
-    private record Header(SupportedApi api, short version, int correlationId) {}
+    private record Header(SupportedApi api, short version, int correlationId, long startNanos) {}
 
     /** The header is null for a raw SASL token, and the caller for a request that needs no authentication. */
     private record InFlight(
@@ -267,6 +267,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
                     send(encode(request, response.get()));
                     wrote = true;
                 }
+                Header header = request.header();
+                if (header != null) {
+                    long nanos = broker.data().clock().nanos() - header.startNanos();
+                    broker.data().events().onKafkaRequest(header.api().key().name, header.version(), nanos);
+                }
             }
         } finally {
             if (wrote) {
@@ -327,7 +332,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 KafkaRequest request = KafkaRequest.decode(
                         frame.body().nioBuffer(), broker.budget().limitBytes());
                 clientId = request.clientId();
-                header = new Header(request.api(), request.version(), request.correlationId());
+                header = new Header(
+                        request.api(),
+                        request.version(),
+                        request.correlationId(),
+                        broker.data().clock().nanos());
                 chargedBytes += request.decodedBytes();
                 caller = PUBLIC_APIS.contains(request.api())
                         ? null

@@ -2,6 +2,7 @@ package io.flotilla.kafka.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.membership.metadata.TopicNameCache;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.network.ClientSecurity;
@@ -74,6 +75,7 @@ class SharedPortTest {
                 data,
                 null,
                 null,
+                new TopicNameCache(),
                 budget,
                 MessagePool.NONE,
                 ClientSecurity.none(new SystemClock()),

@@ -1,11 +1,14 @@
 package io.flotilla.server.metrics;
 
 import io.flotilla.broker.replication.partition.context.PartitionListener;
+import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.api.data.RequestEvents;
 import io.flotilla.broker.storage.disk.SyncWatch;
 import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.GetTrafficResponse;
 import java.util.concurrent.atomic.LongAdder;
@@ -26,8 +29,27 @@ public final class BrokerTraffic implements MetricGroup {
     private final Durations fetches = new Durations();
     private final Durations syncs = new Durations();
 
+    private volatile Details details = new Details() {};
+
+    /** Receives the events that are counted only on demand, because they are by topic or by request type. */
+    public interface Details extends RequestEvents {
+        default void onPartitionAppended(TopicId topic, long records, int bytes) {}
+    }
+
     public BrokerTraffic(Clock clock) {
         this.clock = clock;
+    }
+
+    public void reportTo(Details listener) {
+        details = listener;
+    }
+
+    public Durations appends() {
+        return appends;
+    }
+
+    public Durations syncs() {
+        return syncs;
     }
 
     /** Counts the requests of clients. */
@@ -56,6 +78,21 @@ public final class BrokerTraffic implements MetricGroup {
             @Override
             public void onConverted(int batches) {
                 convertedBatches.add(batches);
+            }
+
+            @Override
+            public void onPartitionRead(TopicReference topic, long bytes) {
+                details.onPartitionRead(topic, bytes);
+            }
+
+            @Override
+            public void onProduceFailed(ErrorCode code) {
+                details.onProduceFailed(code);
+            }
+
+            @Override
+            public void onKafkaRequest(String api, short version, long nanos) {
+                details.onKafkaRequest(api, version, nanos);
             }
         };
     }
@@ -131,9 +168,10 @@ public final class BrokerTraffic implements MetricGroup {
         }
 
         @Override
-        public void onAppended(long records, int bytes) {
+        public void onAppended(PartitionId partition, long records, int bytes) {
             recordsIn.add(records);
             bytesIn.add(bytes);
+            details.onPartitionAppended(partition.topic(), records, bytes);
         }
 
         @Override

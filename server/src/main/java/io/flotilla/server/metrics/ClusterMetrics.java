@@ -48,9 +48,8 @@ public final class ClusterMetrics implements MetricGroup {
         }
     }
 
-    private void readCluster(Readings readings, QuorumStatus quorum) {
-        long applied = sources.appliedByAll().getAsLong(); // read first, so that it cannot exceed the revision
-        MetadataImage image = sources.image().get();
+    /** The counts that follow from the metadata alone. */
+    public static void readMetadata(Readings readings, MetadataImage image) {
         PartitionCounts partitions = PartitionCounts.ofCluster(image);
         long registered = image.brokers().byId().size();
         long fenced = image.brokers().all().stream()
@@ -74,6 +73,12 @@ public final class ClusterMetrics implements MetricGroup {
                 "preferred_replica_imbalance_count",
                 "Partitions whose leader is not the preferred leader.",
                 partitions.imbalanced());
+    }
+
+    private void readCluster(Readings readings, QuorumStatus quorum) {
+        long applied = sources.appliedByAll().getAsLong(); // read first, so that it cannot exceed the revision
+        MetadataImage image = sources.image().get();
+        readMetadata(readings, image);
         readings.gauge("metadata_revision", "Revision of the cluster's metadata.", image.revision());
         readings.gauge(
                 "metadata_apply_lag",

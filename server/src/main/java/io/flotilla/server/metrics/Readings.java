@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Collects the values of one scrape, on one thread. Names get the prefix {@code flotilla_}. Each metric is added once,
@@ -55,7 +56,7 @@ public final class Readings {
         if (!name.endsWith(TOTAL)) {
             throw new IllegalArgumentException("the counter " + name + " must end with " + TOTAL);
         }
-        String stem = PREFIX + name.substring(0, name.length() - TOTAL.length());
+        String stem = stem(name);
         counters.computeIfAbsent(
                         stem, any -> CounterSnapshot.builder().name(stem).help(help))
                 .dataPoint(CounterDataPointSnapshot.builder()
@@ -76,6 +77,25 @@ public final class Readings {
     /** Adds a library's metrics under their own names, without the prefix. */
     void foreign(MetricSnapshots snapshots) {
         snapshots.forEach(others::add);
+    }
+
+    /** The sum of a gauge or counter over its labels. It must have been added. */
+    public double sum(String name) {
+        if (name.endsWith(TOTAL)) {
+            CounterSnapshot counter =
+                    Objects.requireNonNull(counters.get(stem(name)), name).build();
+            return counter.getDataPoints().stream()
+                    .mapToDouble(CounterDataPointSnapshot::getValue)
+                    .sum();
+        }
+        GaugeSnapshot gauge = Objects.requireNonNull(gauges.get(name), name).build();
+        return gauge.getDataPoints().stream()
+                .mapToDouble(GaugeDataPointSnapshot::getValue)
+                .sum();
+    }
+
+    private static String stem(String counter) {
+        return PREFIX + counter.substring(0, counter.length() - TOTAL.length());
     }
 
     List<MetricSnapshot> all() {

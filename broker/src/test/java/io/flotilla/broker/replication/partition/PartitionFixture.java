@@ -487,7 +487,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     }
 
     @Override
-    public void onAppended(long records, int bytes) {
+    public void onAppended(PartitionId partition, long records, int bytes) {
         traffic.add("appended " + records + " records, " + bytes + " bytes");
     }
 

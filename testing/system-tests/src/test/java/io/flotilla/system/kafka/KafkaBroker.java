@@ -15,10 +15,14 @@ final class KafkaBroker implements AutoCloseable {
 
     /** Node 1, a broker and the only controller. */
     KafkaBroker(Path folder) throws IOException {
-        this(folder, 1, freeAddress());
+        this(folder, 1, freeAddress(), "");
     }
 
-    private KafkaBroker(Path folder, int id, String controller) throws IOException {
+    static KafkaBroker withJvmOptions(Path folder, String options) throws IOException {
+        return new KafkaBroker(folder, 1, freeAddress(), options);
+    }
+
+    private KafkaBroker(Path folder, int id, String controller, String jvmOptions) throws IOException {
         this.controller = controller;
         Path file = Files.writeString(folder.resolve("kafka.properties"), """
                 process.roles=%s
@@ -48,7 +52,7 @@ final class KafkaBroker implements AutoCloseable {
                 ApacheKafka.start(folder, "kafka.tools.StorageTool format -t JEXY6aqzQY-32P5TStzaFg -c " + file)) {
             format.finish();
         }
-        process = ApacheKafka.start(folder, "kafka.Kafka " + file);
+        process = ApacheKafka.start(folder, jvmOptions + " kafka.Kafka " + file);
     }
 
     private static String freeAddress() {
@@ -57,7 +61,7 @@ final class KafkaBroker implements AutoCloseable {
 
     /** Starts broker 2 of this node's cluster, in a folder of its own. */
     KafkaBroker startSecond(Path folder) throws IOException {
-        return new KafkaBroker(folder, 2, controller);
+        return new KafkaBroker(folder, 2, controller, "");
     }
 
     /** A controlled shutdown. */

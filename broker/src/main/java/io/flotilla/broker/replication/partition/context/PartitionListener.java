@@ -22,7 +22,7 @@ public interface PartitionListener {
     void onResponseDiscarded(PartitionId partition, String reason);
 
     /** Called for every request that a leader appends. */
-    default void onAppended(long records, int bytes) {}
+    default void onAppended(PartitionId partition, long records, int bytes) {}
 
     /** Called for every fetch response that a follower appends. */
     default void onReplicated(int bytes) {}

@@ -259,7 +259,7 @@ public final class LeaderReplica implements ReplicaRole {
             return;
         }
         context.onAppended(range);
-        context.services().listener().onAppended(range.nextOffset() - range.baseOffset(), range.bytes());
+        context.services().listener().onAppended(context.id(), range.nextOffset() - range.baseOffset(), range.bytes());
         state.onAppended(range.nextOffset(), context.nowNanos());
         context.markDirty();
         callback.onConsumed();

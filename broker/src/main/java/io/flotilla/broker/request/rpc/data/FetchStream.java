@@ -2,6 +2,7 @@ package io.flotilla.broker.request.rpc.data;
 
 import io.flotilla.broker.replication.partition.request.Cancellation;
 import io.flotilla.broker.replication.partition.request.FetchResult;
+import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.FetchApi;
 import io.flotilla.broker.request.network.CallControl;
@@ -23,6 +24,7 @@ import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
+import io.flotilla.proto.v1.TopicRef;
 import io.grpc.ServerCall;
 import java.util.Comparator;
 import java.util.Set;
@@ -211,6 +213,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
     /** An in-flight request. */
     private final class PendingFetch implements FetchApi.Callback {
         private final long correlationId;
+        private final TopicRef topic;
         private final boolean clientChecksCrcs;
         private final boolean announcesNextOffset;
         private final boolean readCommitted;
@@ -222,6 +225,7 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
         PendingFetch(FetchRequest request, long number, long arrivedNanos, BatchConversion conversion) {
             this.conversion = conversion;
+            this.topic = request.getTopic();
             this.correlationId = request.getCorrelationId();
             this.clientChecksCrcs = request.getClientChecksCrcs();
             this.announcesNextOffset = request.getAnnounceNextOffset();
@@ -247,6 +251,9 @@ final class FetchStream extends ServerCall.Listener<FetchRequest> implements Res
 
         @Override
         public void onResult(FetchResult response) {
+            path.events()
+                    .onPartitionRead(
+                            TopicReference.of(topic), response.records().length());
             RegionBytes batches = batchesOf(response.records());
             if (announcesNextOffset && !(batches instanceof ConvertedRegion)) { // a conversion may end early
                 announceNextOffset(response);

@@ -174,6 +174,7 @@ final class ProduceStream extends ServerCall.Listener<RawProduceRequest>
 
         @Override
         public void onFailed(FlotillaError error) {
+            path.events().onProduceFailed(error.code());
             respond(ProduceResponse.newBuilder()
                     .setCorrelationId(correlationId)
                     .setError(Errors.toMessage(error))
