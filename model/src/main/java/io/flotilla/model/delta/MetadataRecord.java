@@ -53,7 +53,8 @@ public sealed interface MetadataRecord {
     record TopicMirrorSet(TopicId topic, Optional<TopicMirror> state) implements MetadataRecord {}
 
     /** An ACL was added or removed. */
-    record AclSet(Acl acl, boolean present) implements MetadataRecord {}
+    record AclSet(Acl acl, boolean present, String copiedFrom) implements MetadataRecord {
+public AclSet(Acl acl, boolean present) { this(acl, present, ""); } }
 
     /** A user's credential was set, or removed when there is none. */
     record ScramCredentialSet(ScramUser user, Optional<ScramCredential> credential) implements MetadataRecord {}

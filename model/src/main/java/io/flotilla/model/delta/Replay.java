@@ -84,7 +84,7 @@ public final class Replay {
             return image.withTopics(
                     image.topics().with(topic(image, set.topic()).withMirror(set.state())));
         } else if (record instanceof AclSet set) {
-            return image.withSecurity(image.security().withAcl(set.acl(), set.present()));
+            return image.withSecurity(image.security().withAcl(set.acl(), set.present(), set.copiedFrom()));
         } else if (record instanceof ScramCredentialSet set) {
             return image.withSecurity(image.security().withCredential(set.user(), set.credential()));
         } else if (record instanceof QuotaSet set) {

@@ -67,7 +67,7 @@ public final class Snapshot {
         image.groupConfigs().forEach((group, overrides) -> sink.accept(new GroupConfigsSet(group, overrides)));
         image.mirrors().forEach((name, mirror) -> sink.accept(new MirrorSet(name, Optional.of(mirror))));
         SecurityImage security = image.security();
-        security.acls().stream().forEach(acl -> sink.accept(new AclSet(acl, true)));
+        security.acls().stream().forEach(acl -> sink.accept(new AclSet(acl, true, security.copiedFrom(acl))));
         security.credentials().forEach((user, keys) -> sink.accept(new ScramCredentialSet(user, Optional.of(keys))));
         security.quotas().forEach((key, value) -> sink.accept(new QuotaSet(key, OptionalLong.of(value))));
         sink.accept(new ProducerIdsReserved(image.nextProducerId()));

@@ -256,7 +256,7 @@ final class CommittedOffsets {
         }
     }
 
-    private static Optional<FlotillaError> validate(OffsetCommit.Entry entry, GroupContext context) {
+    static Optional<FlotillaError> validate(OffsetCommit.Entry entry, GroupContext context) {
         TopicImage topic = context.topics().find(entry.topic());
         if (topic == null) {
             return Optional.of(GroupTopics.missing(entry.topic()));

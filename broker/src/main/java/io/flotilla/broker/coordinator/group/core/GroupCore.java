@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.group.core;
 
+import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.broker.coordinator.group.core.Decision.Nothing;
 import io.flotilla.broker.coordinator.group.core.assignor.Assignor;
 import io.flotilla.broker.coordinator.group.core.classic.ClassicJoin;
@@ -483,6 +484,19 @@ public final class GroupCore {
         DecisionBuilder builder = new DecisionBuilder(context.groups());
         return builder.build(CommittedOffsets.reset(group, offsets, context, builder, now.wallMs()));
     }
+
+/** Stores the offsets of a mirror's source, by the rules of {@link CopiedOffsets}. Has the errors of {@link #reset}. */
+public Decision<Nothing> copy(String group, List<CopiedOffset> offsets, EventTime now) {
+Group known = context.groups().named(group);
+DecisionBuilder builder = new DecisionBuilder(context.groups());
+Optional<FlotillaError> error = GroupRequestValidation.group(group, true)
+.or(() -> GroupRequestValidation.offsetCount(offsets.size()))
+.or(() -> known != null && known.memberCount() > 0 ? Optional.of(nonEmpty(known)) : Optional.empty())
+.or(() -> checkType(group, ErrorCode.GROUP_ID_NOT_FOUND))
+.or(() -> usage().checkGroup(known))
+.or(() -> CopiedOffsets.store(group, offsets, context, builder, now.wallMs()));
+return error.isPresent() ? DecisionBuilder.reject(error.get()) : builder.done();
+}
 
     /**
      * Kafka's OffsetDelete; keeps the offsets of subscribed topics. Rejected with GROUP_ID_NOT_FOUND or

@@ -37,6 +37,7 @@ final class OffsetExpiry {
             if (builder.size() >= GroupSettings.RECORDS_PER_TICK_MAX) {
                 return;
             }
+renew(group, CopiedOffsets.mirrored(group, context), context.settings(), builder, now);
             if (!group.isActive() && group.pending().isEmpty()) {
                 expire(group, now.expiryMs() - context.settings().offsetsRetentionMs(), builder);
             }
@@ -54,7 +55,7 @@ final class OffsetExpiry {
             StoredOffset old = group.offsets().get(partition);
             if (old != null && old.commitTimeMs() <= dueMs && builder.size() < GroupSettings.OFFSETS_PER_CALL_MAX) {
                 StoredOffset renewed = new StoredOffset(
-                        old.offset(), old.leaderEpoch(), old.metadata(), now.wallMs(), old.retentionMs());
+                        old.offset(), old.leaderEpoch(), old.metadata(), now.wallMs(), old.retentionMs(), old.copied());
                 builder.add(new StateChange.Offset(group.name(), partition, renewed));
             }
         }

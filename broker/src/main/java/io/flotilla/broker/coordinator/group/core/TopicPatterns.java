@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Resolves subscriptions against one {@link GroupTopics} view, and caches regular expression matches. One thread. */
-final class TopicPatterns {
+public final class TopicPatterns {
     /** Estimated size beyond which the cache of matches is cleared. */
     private static final int CACHE_BYTES_MAX = 512 << 10;
 
@@ -32,7 +32,7 @@ final class TopicPatterns {
     }
 
     /** Returns an error message if the pattern is invalid or too large. */
-    static Optional<String> validate(String regex) {
+    public static Optional<String> validate(String regex) {
         if (PatternSize.exceeds(regex, SIZE_MAX)) {
             return Optional.of("the regular expression '" + regex + "' has more than " + SIZE_MAX
                     + " elements after expanding repetitions, where an operator or a group counts as several;"

@@ -1,5 +1,8 @@
 package io.flotilla.broker.request.api.group;
 
+import io.flotilla.proto.internal.v1.CopiedOffset;
+import io.flotilla.proto.internal.v1.CopyOffsets;
+import io.flotilla.broker.coordinator.group.core.Decision;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.group.GroupListing;
 import io.flotilla.broker.coordinator.group.core.request.GroupDescription;
@@ -96,6 +99,14 @@ public final class LocalGroupHandler {
                                 results.stream().map(GroupMessages::result).toList())
                         .build());
     }
+
+public CompletableFuture<?> copy(CopyOffsets request) {
+String group = request.getGroup();
+List<CopiedOffset> offsets = request.getOffsetsList();
+return request.getShare()
+? CallbackFuture.<Boolean>of(reply -> shards.submitShare(group, (groups, now) -> groups.copy(group, offsets), reply))
+: CallbackFuture.<Decision.Nothing>of(reply -> shards.submit(group, (core, now) -> core.copy(group, offsets, now), reply));
+}
 
     static GroupResult result(String group, @Nullable FlotillaError error) {
         GroupResult.Builder result = GroupResult.newBuilder().setGroup(group);

@@ -1,5 +1,8 @@
 package io.flotilla.broker.coordinator.group.core;
 
+import java.util.OptionalLong;
+import io.flotilla.model.image.TopicMirror;
+import org.pcollections.TreePMap;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -31,6 +34,11 @@ final class ClusterTopics {
     ClusterTopics extend(String name, int partitions) {
         return put(image.topics().named(name).orElseThrow(), partitions);
     }
+
+ClusterTopics mirror(String name, boolean promoted) {
+var state = new TopicMirror("old", Optional.empty(), TreePMap.empty(), promoted ? OptionalLong.of(0) : OptionalLong.empty());
+return put(named(name).orElseThrow().withMirror(Optional.of(state)), 0);
+}
 
     ClusterTopics delete(String name) {
         return become(image.withTopics(image.topics().without(id(name))));
