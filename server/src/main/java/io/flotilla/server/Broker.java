@@ -29,11 +29,15 @@ import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.rpc.CatchUpInterceptor;
 import io.flotilla.broker.storage.disk.DiskProbe;
 import io.flotilla.broker.storage.scrub.ReplicaComparator;
+import io.flotilla.kafka.mirror.admin.MirrorApi;
+import io.flotilla.kafka.mirror.admin.TargetCluster;
 import io.flotilla.kafka.mirror.fetch.FetcherPorts;
 import io.flotilla.kafka.mirror.fetch.MirrorFetchers;
+import io.flotilla.kafka.rpc.MirrorServices;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
@@ -70,6 +74,7 @@ public final class Broker {
     final MetadataFollower follower;
     final BrokerServices services;
     final MirrorFetchers mirrorFetchers;
+    final MirrorApi mirrors;
     private final BrokerContext base;
     private final LogManager logs;
     private final BrokerLifecycle lifecycle;
@@ -141,6 +146,24 @@ public final class Broker {
         base.applied.addListeners(change -> services.gatewayChannels.abortCallsToFenced(
                 change.before().brokers(), change.after().brokers(), config.nodeId()));
         this.mirrorFetchers = mirrorFetchers(base, services.clientPath);
+        this.mirrors = mirrorApi(base, services, mirrorFetchers);
+    }
+
+    private static MirrorApi mirrorApi(BrokerContext base, BrokerServices services, MirrorFetchers fetchers) {
+        var target = new TargetCluster(
+                base.config.nodeId(),
+                base.peers,
+                base.forwarder,
+                base.revisions,
+                base.applied::image,
+                services.admin,
+                services.groups,
+                services.shares.admin,
+                base.security.authorizer());
+        var api = new MirrorApi(target, base.ports.sources(), base.ports.mirrorTasks(), fetchers::progress);
+        base.applied.addListeners(api);
+        base.coordinators.addService(MirrorServices.forPeers(api, base.admission::checkCluster, base.clock));
+        return api;
     }
 
     private static MirrorFetchers mirrorFetchers(BrokerContext base, DataPath path) {
@@ -185,6 +208,7 @@ public final class Broker {
     public CompletionStage<Void> stop() {
         follower.stop();
         peerClocks.stop();
+        mirrors.stop();
         services.shares.partitions.stop();
         base.coordinators.stop();
         return mirrorFetchers.stop().thenCompose(stopped -> engine.stop());
@@ -228,7 +252,8 @@ public final class Broker {
     }
 
     public List<ServerServiceDefinition> clientServices() {
-        return services.client;
+        var mirrorService = MirrorServices.forClients(mirrors, BrokerRegistration.CLIENT_LISTENER, base.clock);
+        return Stream.concat(services.client.stream(), Stream.of(mirrorService)).toList();
     }
 
     public List<ServerServiceDefinition> internalServices() {

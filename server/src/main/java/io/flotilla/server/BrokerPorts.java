@@ -44,6 +44,7 @@ import java.util.stream.IntStream;
  * @param messages holds produced and replicated batches until they are appended
  * @param fetched holds the batches of Read and Consume streams; separate, because a stalled client pins its slabs
  * @param mirrorLoop runs the fetchers of mirrors
+ * @param mirrorTasks gives a thread to each mirror request, and to each mirror whose metadata is copied here
  * @param requestInterceptor wraps the sender of follower requests, to observe them
  * @param eventInterceptor wraps the listener of partition events, to observe them
  */
@@ -67,6 +68,7 @@ public record BrokerPorts(
         Sources sources,
         ControlLoop mirrorLoop,
         Executor mirrorConverters,
+        Executor mirrorTasks,
         UnaryOperator<ReplicaRequestSender> requestInterceptor,
         UnaryOperator<PartitionListener> eventInterceptor) {
     private static final int SLAB_BYTES = 4 << 20;
@@ -109,6 +111,7 @@ public record BrokerPorts(
                         threads.pool("mirror-source")),
                 new ScheduledControlLoop(threads.single("mirror-fetcher")),
                 threads.onDemand("mirror-converter", sizes.decompressors()),
+                threads.pool("mirror-admin"),
                 UnaryOperator.identity(),
                 UnaryOperator.identity());
     }

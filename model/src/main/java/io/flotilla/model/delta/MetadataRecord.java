@@ -54,7 +54,10 @@ public sealed interface MetadataRecord {
 
     /** An ACL was added or removed. */
     record AclSet(Acl acl, boolean present, String copiedFrom) implements MetadataRecord {
-public AclSet(Acl acl, boolean present) { this(acl, present, ""); } }
+        public AclSet(Acl acl, boolean present) {
+            this(acl, present, "");
+        }
+    }
 
     /** A user's credential was set, or removed when there is none. */
     record ScramCredentialSet(ScramUser user, Optional<ScramCredential> credential) implements MetadataRecord {}

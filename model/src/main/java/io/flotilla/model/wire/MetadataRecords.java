@@ -86,7 +86,8 @@ public final class MetadataRecords {
         } else if (record instanceof AclSet set) {
             message.setAcl(AclRecord.newBuilder()
                     .setAcl(SecurityMessages.toMessage(set.acl()))
-                    .setRemoved(!set.present()).setCopiedFrom(set.copiedFrom()));
+                    .setRemoved(!set.present())
+                    .setCopiedFrom(set.copiedFrom()));
         } else if (record instanceof ScramCredentialSet set) {
             message.setScramCredential(SecurityMessages.toMessage(set));
         } else if (record instanceof QuotaSet set) {
@@ -138,7 +139,8 @@ public final class MetadataRecords {
             case ACL ->
                 new AclSet(
                         SecurityMessages.acl(message.getAcl().getAcl()),
-                        !message.getAcl().getRemoved(), message.getAcl().getCopiedFrom());
+                        !message.getAcl().getRemoved(),
+                        message.getAcl().getCopiedFrom());
             case SCRAM_CREDENTIAL -> SecurityMessages.credential(message.getScramCredential());
             case CLIENT_QUOTA -> SecurityMessages.quota(message.getClientQuota());
             case PRODUCER_IDS ->

@@ -43,11 +43,12 @@ final class AlterSecurity {
         }
         boolean keep =
                 operation.getKeepTransactionalIdAcls() && draft.image().featureLevel() >= FeatureRange.TRANSACTIONS;
-String source = operation.getCopiedFrom();
+        String source = operation.getCopiedFrom();
         List<Acl> deleted = filters.isEmpty()
                 ? List.of()
                 : security(draft).acls().stream()
-.filter(acl -> source.isEmpty() || source.equals(security(draft).copiedFrom(acl)))
+                        .filter(acl -> source.isEmpty()
+                                || source.equals(security(draft).copiedFrom(acl)))
                         .filter(acl -> filters.stream()
                                 .anyMatch(filter -> filter.matches(acl)
                                         && (operation.getDeleteKeyAcls()
@@ -64,9 +65,10 @@ String source = operation.getCopiedFrom();
         deleted.forEach(acl -> draft.add(new AclSet(acl, false)));
         for (AclBinding message : operation.getCreateAclsList()) {
             Acl acl = SecurityMessages.acl(message);
-// A user who creates a copied ACL again takes it over, so that the mirror no longer revokes it.
-boolean takenOver = source.isEmpty() && !security(draft).copiedFrom(acl).isEmpty();
-if (takenOver || !security(draft).acls().contains(acl)) {
+            // A user who creates a copied ACL again takes it over, so that the mirror no longer revokes it.
+            boolean takenOver =
+                    source.isEmpty() && !security(draft).copiedFrom(acl).isEmpty();
+            if (takenOver || !security(draft).acls().contains(acl)) {
                 draft.add(new AclSet(acl, true, source));
             }
         }

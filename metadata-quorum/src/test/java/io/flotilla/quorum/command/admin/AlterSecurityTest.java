@@ -31,18 +31,21 @@ import org.junit.jupiter.api.Test;
 class AlterSecurityTest {
     private final TestCluster cluster = TestCluster.atLevel(7, 1);
 
-@Test void mirrorDeletesOnlyItsOwnCopies() {
-TestCluster current = TestCluster.atLevel(FeatureRange.MIRRORS, 1);
-var acls = Operations.createAcls(0, 3).getCreateAclsList();
-current.accepted(command(SecurityOperation.newBuilder().addCreateAcls(acls.get(0))));
-current.accepted(command(Operations.createAcls(0, 3).setCopiedFrom("old")));
-current.accepted(command(SecurityOperation.newBuilder().addCreateAcls(acls.get(1))));
+    @Test
+    void mirrorDeletesOnlyItsOwnCopies() {
+        TestCluster current = TestCluster.atLevel(FeatureRange.MIRRORS, 1);
+        var acls = Operations.createAcls(0, 3).getCreateAclsList();
+        current.accepted(command(SecurityOperation.newBuilder().addCreateAcls(acls.get(0))));
+        current.accepted(command(Operations.createAcls(0, 3).setCopiedFrom("old")));
+        current.accepted(command(SecurityOperation.newBuilder().addCreateAcls(acls.get(1))));
 
-current.accepted(command(SecurityOperation.newBuilder().addAllDeleteFilters(acls).setCopiedFrom("old")));
+        current.accepted(
+                command(SecurityOperation.newBuilder().addAllDeleteFilters(acls).setCopiedFrom("old")));
 
-assertThat(current.image().security().acls().stream().map(SecurityMessages::toMessage)).containsExactly(acls.get(0), acls.get(1));
-assertThat(current.image().security().copiedAcls()).isEmpty();
-}
+        assertThat(current.image().security().acls().stream().map(SecurityMessages::toMessage))
+                .containsExactly(acls.get(0), acls.get(1));
+        assertThat(current.image().security().copiedAcls()).isEmpty();
+    }
 
     @Test
     void securityChangesNeedFeatureLevelSeven() {

@@ -283,6 +283,7 @@ public final class NodeWiring {
                         gateway),
                 /* mirrorLoop= */ gateway,
                 /* mirrorConverters= */ gateway,
+                /* mirrorTasks= */ task -> {}, // they block, so they are not simulated
                 sender -> new ObservedRequestSender(sender, this::onFollowerRequest),
                 listener -> new ObservedPartitionListener(listener, this::dropped));
     }

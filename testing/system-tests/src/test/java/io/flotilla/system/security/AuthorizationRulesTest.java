@@ -121,6 +121,9 @@ class AuthorizationRulesTest {
             cluster.ALTER: AdminService/Rebalance, AdminService/UnregisterBroker
             cluster.ALTER: QuorumAdminService/AddController, QuorumAdminService/RemoveController
             cluster.ALTER: QuorumAdminService/TransferLeadership
+            cluster.DESCRIBE: MirrorService/DescribeMirrors
+            cluster.ALTER: MirrorService/CheckMirror, MirrorService/CreateMirror, MirrorService/AlterMirror
+            cluster.ALTER: MirrorService/PromoteMirror, MirrorService/DeleteMirror
             cluster.ALTER: SecurityService/CreateAcls, SecurityService/DeleteAcls, SecurityService/AlterUsers
             cluster.DESCRIBE_CONFIGS: SecurityService/DescribeClientQuotas, AdminService/DescribeConfigs broker
             cluster.ALTER_CONFIGS: SecurityService/AlterClientQuotas, AdminService/AlterConfigs broker

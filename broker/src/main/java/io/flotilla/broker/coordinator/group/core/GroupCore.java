@@ -1,6 +1,5 @@
 package io.flotilla.broker.coordinator.group.core;
 
-import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.broker.coordinator.group.core.Decision.Nothing;
 import io.flotilla.broker.coordinator.group.core.assignor.Assignor;
 import io.flotilla.broker.coordinator.group.core.classic.ClassicJoin;
@@ -27,6 +26,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.proto.internal.v1.CopiedOffset;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -485,18 +485,20 @@ public final class GroupCore {
         return builder.build(CommittedOffsets.reset(group, offsets, context, builder, now.wallMs()));
     }
 
-/** Stores the offsets of a mirror's source, by the rules of {@link CopiedOffsets}. Has the errors of {@link #reset}. */
-public Decision<Nothing> copy(String group, List<CopiedOffset> offsets, EventTime now) {
-Group known = context.groups().named(group);
-DecisionBuilder builder = new DecisionBuilder(context.groups());
-Optional<FlotillaError> error = GroupRequestValidation.group(group, true)
-.or(() -> GroupRequestValidation.offsetCount(offsets.size()))
-.or(() -> known != null && known.memberCount() > 0 ? Optional.of(nonEmpty(known)) : Optional.empty())
-.or(() -> checkType(group, ErrorCode.GROUP_ID_NOT_FOUND))
-.or(() -> usage().checkGroup(known))
-.or(() -> CopiedOffsets.store(group, offsets, context, builder, now.wallMs()));
-return error.isPresent() ? DecisionBuilder.reject(error.get()) : builder.done();
-}
+    /**
+     * Stores the offsets of a mirror's source, by the rules of {@link CopiedOffsets}. Has the errors of {@link #reset}.
+     */
+    public Decision<Nothing> copy(String group, List<CopiedOffset> offsets, EventTime now) {
+        Group known = context.groups().named(group);
+        DecisionBuilder builder = new DecisionBuilder(context.groups());
+        Optional<FlotillaError> error = GroupRequestValidation.group(group, true)
+                .or(() -> GroupRequestValidation.offsetCount(offsets.size()))
+                .or(() -> known != null && known.memberCount() > 0 ? Optional.of(nonEmpty(known)) : Optional.empty())
+                .or(() -> checkType(group, ErrorCode.GROUP_ID_NOT_FOUND))
+                .or(() -> usage().checkGroup(known))
+                .or(() -> CopiedOffsets.store(group, offsets, context, builder, now.wallMs()));
+        return error.isPresent() ? DecisionBuilder.reject(error.get()) : builder.done();
+    }
 
     /**
      * Kafka's OffsetDelete; keeps the offsets of subscribed topics. Rejected with GROUP_ID_NOT_FOUND or

@@ -206,7 +206,8 @@ final class GroupRecordSerde {
                 .setOffset(offset.offset())
                 .setMetadata(offset.metadata())
                 .setCommitTimeMs(offset.commitTimeMs())
-                .setRetentionMs(offset.retentionMs()).setCopied(offset.copied());
+                .setRetentionMs(offset.retentionMs())
+                .setCopied(offset.copied());
         offset.leaderEpoch().ifPresent(message::setLeaderEpoch);
         return message.build();
     }
@@ -217,7 +218,8 @@ final class GroupRecordSerde {
                 message.hasLeaderEpoch() ? OptionalInt.of(message.getLeaderEpoch()) : OptionalInt.empty(),
                 message.getMetadata(),
                 message.getCommitTimeMs(),
-                message.getRetentionMs(), message.getCopied());
+                message.getRetentionMs(),
+                message.getCopied());
     }
 
     private static List<StoredPartitions> messages(PartitionSet partitions) {

@@ -37,7 +37,7 @@ final class OffsetExpiry {
             if (builder.size() >= GroupSettings.RECORDS_PER_TICK_MAX) {
                 return;
             }
-renew(group, CopiedOffsets.mirrored(group, context), context.settings(), builder, now);
+            renew(group, CopiedOffsets.mirrored(group, context), context.settings(), builder, now);
             if (!group.isActive() && group.pending().isEmpty()) {
                 expire(group, now.expiryMs() - context.settings().offsetsRetentionMs(), builder);
             }

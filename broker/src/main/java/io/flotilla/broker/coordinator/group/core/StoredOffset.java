@@ -9,5 +9,9 @@ import java.util.OptionalInt;
  * @param retentionMs the least time to keep it after its commit; 0 if only offsets.retention.minutes applies
  * @param copied a mirror wrote it, and its source still has it
  */
-record StoredOffset(long offset, OptionalInt leaderEpoch, String metadata, long commitTimeMs, long retentionMs, boolean copied) {
-StoredOffset(long offset, OptionalInt leaderEpoch, String metadata, long commitTimeMs, long retentionMs) { this(offset, leaderEpoch, metadata, commitTimeMs, retentionMs, false); } }
+record StoredOffset(
+        long offset, OptionalInt leaderEpoch, String metadata, long commitTimeMs, long retentionMs, boolean copied) {
+    StoredOffset(long offset, OptionalInt leaderEpoch, String metadata, long commitTimeMs, long retentionMs) {
+        this(offset, leaderEpoch, metadata, commitTimeMs, retentionMs, false);
+    }
+}

@@ -1,8 +1,5 @@
 package io.flotilla.broker.coordinator.share.core;
 
-import io.flotilla.proto.internal.v1.CopiedOffset;
-import io.flotilla.model.image.TopicImage;
-import java.util.TreeMap;
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
@@ -12,8 +9,10 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.proto.internal.v1.FinishedShareOffsets;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
@@ -33,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -362,23 +362,35 @@ public final class ShareGroups {
         return accept(true);
     }
 
-/** Restarts mirrored partitions at their source's start offsets. Never moves one back, because retention may have removed the finished records. */
-public ShareDecision<Boolean> copy(String group, List<CopiedOffset> copies) {
-Map<PartitionId, Long> offsets = new TreeMap<>();
-copies.forEach(copy -> offsets.put(new PartitionId(Ids.topic(copy.getTopicId()), copy.getPartition()), copy.getOffset()));
-Optional<FlotillaError> error = checkEmpty(group).or(() -> checkNew(group, offsets.keySet()));
-if (error.isPresent()) { return reject(error.get()); }
-offsets.forEach((id, offset) -> {
-TopicImage topic = image.topics().withId(id.topic()).orElseThrow();
-StoredSharePartition stored = store.get(group, id);
-ShareHead head = stored == null ? null : stored.head;
-if (topic.isMirrored() && (head == null || offset > head.getProgress().getNextOffset())) {
-// Retention counts only the records up to this epoch as finished.
-int leaderEpoch = topic.partitions().get(id.partition()).leaderEpoch();
-replace(group, id, newHead(group, id, offset).setLeaderEpoch(Math.max(leaderEpoch, head == null ? 0 : head.getLeaderEpoch())));
-} });
-return accept(true);
-}
+    /**
+     * Restarts mirrored partitions at their source's start offsets. Never moves one back, because retention may have
+     * removed the finished records.
+     */
+    public ShareDecision<Boolean> copy(String group, List<CopiedOffset> copies) {
+        Map<PartitionId, Long> offsets = new TreeMap<>();
+        copies.forEach(copy ->
+                offsets.put(new PartitionId(Ids.topic(copy.getTopicId()), copy.getPartition()), copy.getOffset()));
+        Optional<FlotillaError> error = checkEmpty(group).or(() -> checkNew(group, offsets.keySet()));
+        if (error.isPresent()) {
+            return reject(error.get());
+        }
+        offsets.forEach((id, offset) -> {
+            TopicImage topic = image.topics().withId(id.topic()).orElseThrow();
+            StoredSharePartition stored = store.get(group, id);
+            ShareHead head = stored == null ? null : stored.head;
+            if (topic.isMirrored()
+                    && (head == null || offset > head.getProgress().getNextOffset())) {
+                // Retention counts only the records up to this epoch as finished.
+                int leaderEpoch = topic.partitions().get(id.partition()).leaderEpoch();
+                replace(
+                        group,
+                        id,
+                        newHead(group, id, offset)
+                                .setLeaderEpoch(Math.max(leaderEpoch, head == null ? 0 : head.getLeaderEpoch())));
+            }
+        });
+        return accept(true);
+    }
 
     /** Returns the topics that had state. */
     public ShareDecision<Set<TopicId>> deleteTopics(String group, Set<TopicId> topics) {

@@ -1,10 +1,8 @@
 package io.flotilla.broker.request.api.group;
 
-import io.flotilla.proto.internal.v1.CopiedOffset;
-import io.flotilla.proto.internal.v1.CopyOffsets;
-import io.flotilla.broker.coordinator.group.core.Decision;
 import io.flotilla.broker.coordinator.group.GroupCoordinatorService;
 import io.flotilla.broker.coordinator.group.GroupListing;
+import io.flotilla.broker.coordinator.group.core.Decision;
 import io.flotilla.broker.coordinator.group.core.request.GroupDescription;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
@@ -14,6 +12,8 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.CopiedOffset;
+import io.flotilla.proto.internal.v1.CopyOffsets;
 import io.flotilla.proto.v1.DeleteGroupsRequest;
 import io.flotilla.proto.v1.DeleteGroupsResponse;
 import io.flotilla.proto.v1.DescribeGroupsRequest;
@@ -100,13 +100,15 @@ public final class LocalGroupHandler {
                         .build());
     }
 
-public CompletableFuture<?> copy(CopyOffsets request) {
-String group = request.getGroup();
-List<CopiedOffset> offsets = request.getOffsetsList();
-return request.getShare()
-? CallbackFuture.<Boolean>of(reply -> shards.submitShare(group, (groups, now) -> groups.copy(group, offsets), reply))
-: CallbackFuture.<Decision.Nothing>of(reply -> shards.submit(group, (core, now) -> core.copy(group, offsets, now), reply));
-}
+    public CompletableFuture<?> copy(CopyOffsets request) {
+        String group = request.getGroup();
+        List<CopiedOffset> offsets = request.getOffsetsList();
+        return request.getShare()
+                ? CallbackFuture.<Boolean>of(
+                        reply -> shards.submitShare(group, (groups, now) -> groups.copy(group, offsets), reply))
+                : CallbackFuture.<Decision.Nothing>of(
+                        reply -> shards.submit(group, (core, now) -> core.copy(group, offsets, now), reply));
+    }
 
     static GroupResult result(String group, @Nullable FlotillaError error) {
         GroupResult.Builder result = GroupResult.newBuilder().setGroup(group);

@@ -44,7 +44,7 @@ public final class CoordinationService extends CoordinationServiceGrpc.Coordinat
             case RESET ->
                 groups.reset(request.getReset())
                         .thenApply(result -> response.setReset(result).build());
-case COPY -> groups.copy(request.getCopy()).thenApply(done -> response.build());
+            case COPY -> groups.copy(request.getCopy()).thenApply(done -> response.build());
             case QUESTION_NOT_SET -> throw GroupMessages.invalid("the request specifies no operation");
         };
     }

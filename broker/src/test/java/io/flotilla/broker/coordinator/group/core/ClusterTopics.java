@@ -1,8 +1,5 @@
 package io.flotilla.broker.coordinator.group.core;
 
-import java.util.OptionalLong;
-import io.flotilla.model.image.TopicMirror;
-import org.pcollections.TreePMap;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -10,11 +7,14 @@ import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicMirror;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
+import org.pcollections.TreePMap;
 
 /** Mutable topic metadata for tests. Every created topic gets a new id. */
 final class ClusterTopics {
@@ -35,10 +35,11 @@ final class ClusterTopics {
         return put(image.topics().named(name).orElseThrow(), partitions);
     }
 
-ClusterTopics mirror(String name, boolean promoted) {
-var state = new TopicMirror("old", Optional.empty(), TreePMap.empty(), promoted ? OptionalLong.of(0) : OptionalLong.empty());
-return put(named(name).orElseThrow().withMirror(Optional.of(state)), 0);
-}
+    ClusterTopics mirror(String name, boolean promoted) {
+        var state = new TopicMirror(
+                "old", Optional.empty(), TreePMap.empty(), promoted ? OptionalLong.of(0) : OptionalLong.empty());
+        return put(named(name).orElseThrow().withMirror(Optional.of(state)), 0);
+    }
 
     ClusterTopics delete(String name) {
         return become(image.withTopics(image.topics().without(id(name))));

@@ -1,65 +1,85 @@
 package io.flotilla.broker.coordinator.group.core;
 
-import org.junit.jupiter.api.BeforeEach;
-import io.flotilla.proto.internal.v1.CopiedOffset;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.CopiedOffset;
 import java.util.List;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.Test;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class CopiedOffsetsTest {
-private final GroupFixture group = GroupFixture.create();
+    private final GroupFixture group = GroupFixture.create();
 
-@BeforeEach void mirrorOrders() { setPromoted(false); }
+    @BeforeEach
+    void mirrorOrders() {
+        setPromoted(false);
+    }
 
-@Test void resetInTheSourceIsFollowedButAnOutdatedCopyIsNot() {
-copy(100, 80);
-group.failOver();
-copy(90, 80);
-assertThat(group.committed("orders", 0)).isEqualTo(100);
-copy(5, 100);
-assertThat(group.committed("orders", 0)).isEqualTo(5);
-}
+    @Test
+    void resetInTheSourceIsFollowedButAnOutdatedCopyIsNot() {
+        copy(100, 80);
+        group.failOver();
+        copy(90, 80);
+        assertThat(group.committed("orders", 0)).isEqualTo(100);
+        copy(5, 100);
+        assertThat(group.committed("orders", 0)).isEqualTo(5);
+    }
 
-@Test void localCommitIsNotRewound() {
-copy(10, -1);
-group.commits("", 0, GroupFixture.offset("orders", 0, 20));
-assertThat(copy(15, 20).records()).isEmpty();
-copy(30, 20);
-assertThat(group.committed("orders", 0)).isEqualTo(30);
-}
+    @Test
+    void localCommitIsNotRewound() {
+        copy(10, -1);
+        group.commits("", 0, GroupFixture.offset("orders", 0, 20));
+        assertThat(copy(15, 20).records()).isEmpty();
+        copy(30, 20);
+        assertThat(group.committed("orders", 0)).isEqualTo(30);
+    }
 
-@Test void groupWithMembersIsSkipped() {
-group.joins("a", "orders");
-assertThat(GroupFixture.rejection(copy(10, -1)).code()).isEqualTo(ErrorCode.NON_EMPTY_GROUP);
-}
+    @Test
+    void groupWithMembersIsSkipped() {
+        group.joins("a", "orders");
+        assertThat(GroupFixture.rejection(copy(10, -1)).code()).isEqualTo(ErrorCode.NON_EMPTY_GROUP);
+    }
 
-@Test void copyAfterThePromotionIsIgnored() {
-copy(10, -1);
-setPromoted(true);
-assertThat(copy(20, 10).records()).isEmpty();
-}
+    @Test
+    void copyAfterThePromotionIsIgnored() {
+        copy(10, -1);
+        setPromoted(true);
+        assertThat(copy(20, 10).records()).isEmpty();
+    }
 
-@ParameterizedTest @ValueSource(booleans = {true, false})
-void retentionStartsWithThePromotionOrWhenTheSourceDropsTheOffset(boolean promoted) {
-copy(10, -1);
-group.after(TimeUnit.DAYS.toMillis(20));
-if (promoted) { setPromoted(true); } else { copy(-1, 10); }
-assertThat(group.after(TimeUnit.DAYS.toMillis(6)).committed("orders", 0)).isEqualTo(10);
-assertThat(group.after(TimeUnit.DAYS.toMillis(2)).core().snapshot()).isEmpty();
-}
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void retentionStartsWithThePromotionOrWhenTheSourceDropsTheOffset(boolean promoted) {
+        copy(10, -1);
+        group.after(TimeUnit.DAYS.toMillis(20));
+        if (promoted) {
+            setPromoted(true);
+        } else {
+            copy(-1, 10);
+        }
+        assertThat(group.after(TimeUnit.DAYS.toMillis(6)).committed("orders", 0))
+                .isEqualTo(10);
+        assertThat(group.after(TimeUnit.DAYS.toMillis(2)).core().snapshot()).isEmpty();
+    }
 
-private void setPromoted(boolean promoted) { group.topics.mirror("orders", promoted); group.topicsChanged(); }
+    private void setPromoted(boolean promoted) {
+        group.topics.mirror("orders", promoted);
+        group.topicsChanged();
+    }
 
-private Decision<?> copy(long offset, long previous) {
-var copy = CopiedOffset.newBuilder().setTopicId(Ids.bytes(group.topics.id("orders"))).setOffset(offset).setPreviousOffset(previous).build();
-var decision = group.core().copy(GroupFixture.GROUP, List.of(copy), group.now());
-group.log.addAll(decision.records());
-return decision;
-}
+    private Decision<?> copy(long offset, long previous) {
+        var copy = CopiedOffset.newBuilder()
+                .setTopicId(Ids.bytes(group.topics.id("orders")))
+                .setOffset(offset)
+                .setPreviousOffset(previous)
+                .build();
+        var decision = group.core().copy(GroupFixture.GROUP, List.of(copy), group.now());
+        group.log.addAll(decision.records());
+        return decision;
+    }
 }

@@ -1,13 +1,5 @@
 package io.flotilla.broker.coordinator.share.core;
 
-import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.proto.internal.v1.CopiedOffset;
-import io.flotilla.model.wire.Ids;
-import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
-import io.flotilla.model.image.TopicMirror;
-import org.pcollections.TreePMap;
 import static io.flotilla.broker.coordinator.share.core.ShareFixture.GROUP;
 import static io.flotilla.broker.coordinator.share.core.ShareFixture.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,33 +8,46 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.image.TopicsImage;
+import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.WriteShareState;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.pcollections.TreePMap;
 
 class ShareGroupsTest {
 
     private final ShareFixture queue = new ShareFixture();
 
-@Test void copiedStartOffsetOnlyAdvancesAMirroredPartition() {
-assertThat(copy(9)).isEmpty();
-var state = new TopicMirror("old", Optional.empty(), TreePMap.empty(), OptionalLong.empty());
-var topic = queue.image.topics().withId(ShareFixture.TOPIC).orElseThrow().withMirror(Optional.of(state));
-queue.groups.topicsChanged(queue.image.withTopics(TopicsImage.EMPTY.with(topic)));
+    @Test
+    void copiedStartOffsetOnlyAdvancesAMirroredPartition() {
+        assertThat(copy(9)).isEmpty();
+        var state = new TopicMirror("old", Optional.empty(), TreePMap.empty(), OptionalLong.empty());
+        var topic =
+                queue.image.topics().withId(ShareFixture.TOPIC).orElseThrow().withMirror(Optional.of(state));
+        queue.groups.topicsChanged(queue.image.withTopics(TopicsImage.EMPTY.with(topic)));
 
-assertThat(copy(9)).isNotEmpty();
-assertThat(copy(5)).isEmpty();
-assertThat(queue.load(GROUP, 0, 1, 0).value().getHead().getProgress().getNextOffset()).isEqualTo(9);
-}
+        assertThat(copy(9)).isNotEmpty();
+        assertThat(copy(5)).isEmpty();
+        assertThat(queue.load(GROUP, 0, 1, 0).value().getHead().getProgress().getNextOffset())
+                .isEqualTo(9);
+    }
 
-private List<CoordinatorRecord> copy(long offset) {
-var copy = CopiedOffset.newBuilder().setTopicId(Ids.bytes(ShareFixture.TOPIC)).setOffset(offset);
-return queue.groups.copy(GROUP, List.of(copy.build())).records();
-}
+    private List<CoordinatorRecord> copy(long offset) {
+        var copy = CopiedOffset.newBuilder()
+                .setTopicId(Ids.bytes(ShareFixture.TOPIC))
+                .setOffset(offset);
+        return queue.groups.copy(GROUP, List.of(copy.build())).records();
+    }
 
     @Test
     void loadFencesTheWritesOfEarlierLoadsAndTheLoadsOfEarlierLeaders() {

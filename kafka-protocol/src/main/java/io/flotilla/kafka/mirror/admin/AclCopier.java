@@ -1,0 +1,140 @@
+package io.flotilla.kafka.mirror.admin;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Sets;
+import com.google.protobuf.Message;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.model.security.SecurityImage;
+import io.flotilla.model.wire.SecurityMessages;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.SecurityOperation;
+import io.flotilla.proto.v1.CreateAclsRequest;
+import io.flotilla.proto.v1.DeleteAclsRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+
+/**
+ * Copies the source's ACLs of mirrored topics, of groups and of transactional ids, and deletes the copies that the
+ * source revokes. ACLs of the cluster are never copied, so this cluster's administrators keep their rights.
+ */
+public final class AclCopier {
+    private static final int ACLS_PER_CALL = 500;
+
+    private AclCopier() {}
+
+    /** Throws IllegalArgumentException if this cluster cannot store the ACL. */
+    public static Acl convert(AclBinding binding) {
+        var pattern = binding.pattern();
+        var entry = binding.entry();
+        return new Acl(
+                new ResourcePattern(
+                        Resource.Type.valueOf(pattern.resourceType().name()),
+                        pattern.patternType() == PatternType.PREFIXED,
+                        pattern.name()),
+                entry.principal(),
+                entry.host(),
+                AclOperation.valueOf(entry.operation().name()),
+                entry.permissionType() == AclPermissionType.ALLOW);
+    }
+
+    static void copy(TopicCopier pass) {
+        if (!pass.mirror().settings().copyAcls()) {
+            return;
+        }
+        SecurityImage here = pass.local().image().security();
+        Set<Acl> there = read(pass.source(), pass.findings());
+        Selection selection = Selection.of(pass.mirror().settings());
+        NavigableSet<String> mirrored = new TreeSet<>();
+        NavigableSet<String> promoted = new TreeSet<>();
+        pass.local()
+                .topics(pass.mirror())
+                .forEach((name, topic) -> (topic.isMirrored() ? mirrored : promoted).add(name));
+        List<Acl> added = new ArrayList<>();
+        for (Acl acl : Sets.filter(there, each -> !here.acls().contains(each))) {
+            // The source is often closed to the clients of a promoted topic, which must not affect them here.
+            if (acl.pattern().type() == Resource.Type.CLUSTER || (!acl.allow() && covers(acl, promoted))) {
+                pass.findings()
+                        .note(
+                                describe(acl),
+                                "it could lock out this cluster's users, and is not copied",
+                                "add it with flotilla acls if it is needed");
+            } else if (covers(acl, mirrored) || isOfClients(acl.pattern(), selection)) {
+                added.add(acl);
+            }
+        }
+        List<Acl> revoked = here.copiedAcls().keySet().stream()
+                .filter(acl -> here.copiedFrom(acl).equals(pass.mirror().sourceClusterId()) && !there.contains(acl))
+                .filter(acl -> covers(acl, mirrored) ? !covers(acl, promoted) : isOfClients(acl.pattern(), selection))
+                .toList();
+        // Restrictions go first, so that no step allows more than both the old and the new ACLs do.
+        write(pass, Iterables.filter(added, acl -> !acl.allow()), true);
+        write(pass, Iterables.filter(revoked, Acl::allow), false);
+        write(pass, Iterables.filter(added, Acl::allow), true);
+        write(pass, Iterables.filter(revoked, acl -> !acl.allow()), false);
+    }
+
+    private static Set<Acl> read(SourceCluster source, Findings findings) {
+        Set<Acl> acls = new TreeSet<>();
+        for (AclBinding binding : source.acls()) {
+            try {
+                acls.add(convert(binding));
+            } catch (IllegalArgumentException e) {
+                findings.note(
+                        "ACL " + binding,
+                        String.valueOf(e.getMessage()),
+                        "it is not copied; add an equivalent with flotilla acls");
+            }
+        }
+        return acls;
+    }
+
+    private static boolean covers(Acl acl, NavigableSet<String> topics) {
+        String candidate = topics.ceiling(acl.pattern().name()); // the wildcard sorts before every topic name
+        return acl.pattern().type() == Resource.Type.TOPIC
+                && candidate != null
+                && acl.pattern().covers(candidate);
+    }
+
+    private static boolean isOfClients(ResourcePattern pattern, Selection selection) {
+        return pattern.type() == Resource.Type.TRANSACTIONAL_ID
+                || (pattern.type() == Resource.Type.GROUP
+                        && (pattern.prefixed()
+                                || pattern.name().equals(ResourcePattern.WILDCARD)
+                                || selection.group(pattern.name())));
+    }
+
+    private static String describe(Acl acl) {
+        return "ACL " + (acl.allow() ? "ALLOW " : "DENY ") + acl.principal() + " " + acl.operation() + " on "
+                + acl.pattern().type() + " " + acl.pattern().name();
+    }
+
+    private static void write(TopicCopier pass, Iterable<Acl> acls, boolean create) {
+        for (List<Acl> some : Iterables.partition(acls, ACLS_PER_CALL)) {
+            var bindings = some.stream().map(SecurityMessages::toMessage).toList();
+            var change =
+                    SecurityOperation.newBuilder().setCopiedFrom(pass.mirror().sourceClusterId());
+            var operation = AdministrativeOperation.newBuilder()
+                    .setAlterSecurity(
+                            create ? change.addAllCreateAcls(bindings) : change.addAllDeleteFilters(bindings));
+            Message audited = create
+                    ? CreateAclsRequest.newBuilder().addAllAcls(bindings).build()
+                    : DeleteAclsRequest.newBuilder().addAllFilters(bindings).build();
+            CallContext caller = pass.task().caller();
+            pass.task()
+                    .await(pass.local()
+                            .authorizer()
+                            .audit()
+                            .change(caller, audited, pass.local().administer(operation, caller)));
+        }
+    }
+}
