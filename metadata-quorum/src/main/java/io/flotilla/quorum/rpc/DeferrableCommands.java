@@ -58,6 +58,8 @@ final class DeferrableCommands {
         return switch (operation.getOperationCase()) {
             case CREATE_PARTITIONS, GROW_OFFSETS_TOPIC, REBALANCE -> true;
             case ALTER_PARTITION_REASSIGNMENTS -> false;
+            case MIRROR ->
+                operation.getMirror().hasCreate() || operation.getMirror().hasSync();
             case ALTER_CONFIGS ->
                 operation.getAlterConfigs().getAlterationsList().stream()
                         .flatMap(alteration -> alteration.getChangesList().stream())
