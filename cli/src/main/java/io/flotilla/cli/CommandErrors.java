@@ -3,6 +3,7 @@ package io.flotilla.cli;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -10,6 +11,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Prints the failures of a command as messages for users; FLOTILLA_LOG_LEVEL=DEBUG adds the stack trace. */
 public final class CommandErrors {
@@ -42,6 +44,12 @@ public final class CommandErrors {
         return root;
     }
 
+    /** Picocli's messages quote arguments, including those of an argument file. */
+    private static boolean mayHoldScramPassword(String[] args) {
+        return List.of(args).contains("format")
+                && Stream.of(args).anyMatch(arg -> arg.matches("(?s)@.*|.*(SCRAM-|password=).*"));
+    }
+
     private static void install(CommandLine root) {
         IParameterExceptionHandler usage = root.getParameterExceptionHandler();
         root.setParameterExceptionHandler((failure, args) -> {
@@ -50,6 +58,13 @@ public final class CommandErrors {
                     && Stream.of(args).anyMatch(arg -> arg.split("=", 2)[0].equals(ClusterOptions.ZOOKEEPER))) {
                 return usage.handleParseException(
                         new ParameterException(failure.getCommandLine(), ClusterOptions.NO_ZOOKEEPER), args);
+            }
+            if (mayHoldScramPassword(args)) {
+                String message = failure instanceof UnmatchedArgumentException
+                        ? "Unknown argument, not shown because it may hold a password; check the spelling, and give"
+                                + " each credential its own --add-scram, in single quotes"
+                        : String.valueOf(failure.getMessage()).replaceFirst("(?s)password=.*", "password=[hidden]");
+                return usage.handleParseException(new ParameterException(failure.getCommandLine(), message), args);
             }
             Matcher converter = CONVERTER_EXCEPTION.matcher(String.valueOf(failure.getMessage()));
             return usage.handleParseException(

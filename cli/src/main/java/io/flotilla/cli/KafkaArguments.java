@@ -51,7 +51,6 @@ final class KafkaArguments {
                     "version-mapping|feature-dependencies",
                     "Flotilla has one feature level; see docs/operate/upgrading.md"),
             new Rule("storage", "--release-version|--feature", "a new cluster starts at the highest feature level"),
-            new Rule("storage", "--add-scram|-S", "create users with 'flotilla users' once the cluster runs"),
             new Rule("storage", "info", "'flotilla config check FILE' prints the node id and the cluster id"));
 
     /** {@code tools} and {@code word} are regular expressions. */

@@ -35,7 +35,6 @@ class KafkaArgumentsTest {
         metadata-quorum --bootstrap-controller a:1 describe | use --bootstrap-server
         features @ upgrade --release-version 4.3            | use --level
         features @ downgrade                                | cannot be lowered
-        storage format -t id -c f --add-scram x             | flotilla users
         """)
     void argumentWithoutAnEquivalentIsRejectedWithARemedy(String kafka, String remedy) {
         assertThatThrownBy(() -> parse(kafka)).hasMessageContainingAll("is not supported", remedy);

@@ -40,6 +40,7 @@ import io.flotilla.quorum.rpc.QuorumDescription;
 import io.flotilla.quorum.rpc.QuorumService;
 import io.flotilla.quorum.rpc.RaftCommands;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.StorageBootstrap;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.jmx.ControllerBeans;
 import io.flotilla.server.metrics.ClusterMetrics;
@@ -229,7 +230,7 @@ final class ControllerRole implements AutoCloseable {
         }
     }
 
-    private static ControllerSettings settings(NodeConfig config) {
+    private static ControllerSettings settings(NodeConfig config) throws IOException {
         return new ControllerSettings(
                 config.clusterId(),
                 LivenessConfig.ofMs(
@@ -239,7 +240,8 @@ final class ControllerRole implements AutoCloseable {
                 new LeaderBalancing(
                         config.balancing().enabled(),
                         config.balancing().intervalSeconds(),
-                        config.balancing().imbalancePercentMax()));
+                        config.balancing().imbalancePercentMax()),
+                StorageBootstrap.initialUsers(config));
     }
 
     private static void logIfWaiting(NodeConfig config, MetadataRaft member) {

@@ -1,6 +1,7 @@
 package io.flotilla.cli.node;
 
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.StorageBootstrap;
 import java.io.IOException;
@@ -64,13 +65,21 @@ public final class StorageCommand {
                             names = {"-g", "--ignore-formatted"},
                             description = "succeed if the directory already has this cluster id")
                     boolean ignoreFormatted,
+            @Option(
+                            names = {"-S", "--add-scram"},
+                            paramLabel = "CREDENTIAL",
+                            description = "a user of the new cluster: " + ScramArgument.EXAMPLE)
+                    @Nullable
+                    List<String> scram,
             @ArgGroup @Nullable InitialQuorum given)
             throws IOException, CommandFailure {
         InitialQuorum quorum = given == null ? new InitialQuorum() : given;
         Optional<Boolean> standalone = Optional.of(quorum.standalone).filter(value -> value || quorum.none);
+        List<ScramCredentialSet> users = scram == null ? List.of() : ScramArgument.parse(scram);
         List<Path> formatted;
         try {
-            formatted = StorageBootstrap.format(file, System.getenv(), clusterId, standalone, quorum.controllers);
+            formatted =
+                    StorageBootstrap.format(file, System.getenv(), clusterId, standalone, quorum.controllers, users);
         } catch (ConfigException e) {
             throw new CommandFailure(String.valueOf(e.getMessage()));
         }
@@ -81,5 +90,13 @@ public final class StorageCommand {
                 .getOut()
                 .println((formatted.isEmpty() ? "already formatted" : "formatted " + formatted) + " for cluster "
                         + clusterId);
+        if (!users.isEmpty()) {
+            spec.commandLine()
+                    .getOut()
+                    .println(
+                            formatted.isEmpty()
+                                    ? "--add-scram had no effect; create users with 'flotilla users'"
+                                    : "--add-scram applies only to a new cluster; pass it to every initial controller");
+        }
     }
 }

@@ -1,15 +1,18 @@
 package io.flotilla.quorum.command;
 
+import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.BootstrapCommand;
 import io.flotilla.quorum.command.decision.Decision;
+import java.util.ArrayList;
 import java.util.List;
 
-/** Sets the cluster id, history id and feature level of a new cluster. */
+/** Sets the cluster id, history id, feature level and initial users of a new cluster. */
 final class Bootstrap {
     private Bootstrap() {}
 
@@ -31,8 +34,16 @@ final class Bootstrap {
                     "feature level " + command.getFeatureLevel() + " is outside the supported range "
                             + FeatureRange.CURRENT.min() + " to " + FeatureRange.CURRENT.max());
         }
-        return Decision.accept(List.of(
+        List<MetadataRecord> records = new ArrayList<>(List.of(
                 new ClusterIdSet(command.getClusterId(), command.getHistoryId()),
                 new FeatureLevelSet(command.getFeatureLevel())));
+        if (command.getFeatureLevel() >= FeatureRange.INITIAL_USERS) {
+            try {
+                command.getCredentialsList().forEach(message -> records.add(SecurityMessages.credential(message)));
+            } catch (IllegalArgumentException e) {
+                return Decision.reject(ErrorCode.INVALID_REQUEST, "an initial user is invalid: " + e.getMessage());
+            }
+        }
+        return Decision.accept(records);
     }
 }

@@ -1,6 +1,8 @@
 package io.flotilla.quorum.rpc;
 
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.quorum.liveness.LivenessConfig;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -10,11 +12,16 @@ import java.util.Map;
  * @param liveness the timeouts of broker failure detection
  * @param staticConfigs the cluster-wide keys that its server.properties sets
  * @param balancing the settings of the automatic leader rebalance
+ * @param initialUsers the credentials of a new cluster
  */
 public record ControllerSettings(
-        String clusterId, LivenessConfig liveness, Map<String, String> staticConfigs, LeaderBalancing balancing) {
-    /** With the defaults for the leader rebalance. */
+        String clusterId,
+        LivenessConfig liveness,
+        Map<String, String> staticConfigs,
+        LeaderBalancing balancing,
+        List<ScramCredentialSet> initialUsers) {
+    /** With the defaults for the leader rebalance, and no initial users. */
     public ControllerSettings(String clusterId, LivenessConfig liveness, Map<String, String> staticConfigs) {
-        this(clusterId, liveness, staticConfigs, LeaderBalancing.DEFAULT);
+        this(clusterId, liveness, staticConfigs, LeaderBalancing.DEFAULT, List.of());
     }
 }

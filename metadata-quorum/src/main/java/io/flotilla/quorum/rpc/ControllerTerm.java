@@ -6,6 +6,7 @@ import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.BootstrapCommand;
 import io.flotilla.proto.internal.v1.BrokerToFence;
@@ -280,9 +281,15 @@ final class ControllerTerm {
                         .setBootstrap(BootstrapCommand.newBuilder()
                                 .setClusterId(clusterId)
                                 .setHistoryId(ports.ids().get().toString())
+                                .addAllCredentials(settings.initialUsers().stream()
+                                        .map(SecurityMessages::toMessage)
+                                        .toList())
                                 .setFeatureLevel(FeatureRange.CURRENT.max())));
         if (sent) {
-            LOG.info("bootstrapping new cluster {}", clusterId);
+            LOG.info(
+                    "bootstrapping new cluster {} with {} SCRAM credentials",
+                    clusterId,
+                    settings.initialUsers().size());
         }
     }
 

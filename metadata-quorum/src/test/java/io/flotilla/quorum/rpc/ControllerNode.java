@@ -90,7 +90,7 @@ final class ControllerNode implements AutoCloseable {
                         hints,
                         this::id,
                         this::resign),
-                new ControllerSettings("c1", liveness, Map.of(), new LeaderBalancing(true, 1, 10)),
+                new ControllerSettings("c1", liveness, Map.of(), new LeaderBalancing(true, 1, 10), List.of()),
                 NODE);
         feed = new MetadataFeed(FeedConfig.DEFAULT, loop, hints, Map::of);
         metadata.follow(feed);

@@ -107,6 +107,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the default of max.broker.partitions follows the heap that each broker registers with. */
     public static final int REGISTERED_HEAP = 15;
 
+    /** From this level on: the bootstrap of a cluster creates SCRAM credentials. */
+    public static final int INITIAL_USERS = 15;
+
     /** From this level on: mirrors, and their read-only topics. */
     public static final int MIRRORS = 15;
 

@@ -1,6 +1,10 @@
 package io.flotilla.server.config;
 
+import com.google.common.base.Splitter;
 import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
+import io.flotilla.model.wire.SecurityMessages;
+import io.flotilla.proto.internal.v1.ScramCredentialRecord;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
 import java.io.IOException;
@@ -9,6 +13,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -16,12 +21,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The file that {@code flotilla storage format} leaves in each of a node's directories. It holds what Kafka's
- * {@code kafka-storage.sh} records outside server.properties: the cluster id and the initial controllers.
+ * {@code kafka-storage.sh} records outside server.properties: the cluster id, the initial controllers and the initial
+ * users.
  */
 public final class StorageBootstrap {
     /** A log directory that holds only this file still counts as empty; see DirectoryMetadata. */
@@ -29,6 +36,12 @@ public final class StorageBootstrap {
 
     /** Whether this controller is the only initial voter; false if it joins a quorum. */
     static final String STANDALONE = "controller.quorum.standalone";
+
+    /** ScramCredentialRecords in base64, separated by commas. Not a config key, so that no command prints it. */
+    private static final String CREDENTIALS = "scram.credentials";
+
+    /** Keeps the file below the size limit of a properties file. */
+    private static final int CREDENTIALS_MAX = 500;
 
     private StorageBootstrap() {}
 
@@ -50,11 +63,51 @@ public final class StorageBootstrap {
         if (file != null) {
             PropertiesFile.read(file).values().forEach((key, value) -> {
                 if (key.equals(ServerKey.CLUSTER_ID.key())
-                        || entries.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)) {
+                        || (entries.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES) && !key.equals(CREDENTIALS))) {
                     entries.putIfAbsent(key, value);
                 }
             });
         }
+    }
+
+    /** The credentials that this controller creates if it is the first active one of its cluster. */
+    public static List<ScramCredentialSet> initialUsers(NodeConfig node) throws IOException {
+        List<ScramCredentialSet> users = new ArrayList<>();
+        for (Path directory : directories(node)) {
+            Path file = directory.resolve(FILE);
+            if (Files.exists(file)) {
+                String stored = PropertiesFile.read(file).values().getOrDefault(CREDENTIALS, "");
+                try {
+                    for (String text : Splitter.on(',').omitEmptyStrings().split(stored)) {
+                        users.add(SecurityMessages.credential(ScramCredentialRecord.parseFrom(
+                                Base64.getDecoder().decode(text))));
+                    }
+                } catch (IOException | IllegalArgumentException e) {
+                    throw new IOException(
+                            file + ": " + CREDENTIALS + " is corrupt; remove that line or, if the"
+                                    + " cluster has never run, delete the file and format again",
+                            e);
+                }
+                break;
+            }
+        }
+        return users;
+    }
+
+    private static String encode(List<ScramCredentialSet> users) throws IOException {
+        if (users.size() > CREDENTIALS_MAX) {
+            throw new IOException(users.size() + " --add-scram options exceed the limit of " + CREDENTIALS_MAX
+                    + "; create the other users with 'flotilla users' once the cluster runs");
+        }
+        return users.stream()
+                .map(user -> SecurityMessages.toMessage(user).toByteArray())
+                .map(Base64.getEncoder()::encodeToString)
+                .collect(Collectors.joining(","));
+    }
+
+    private static List<Path> directories(NodeConfig node) {
+        List<Path> logDirs = node.storage().logDirs();
+        return logDirs.isEmpty() ? List.of(node.quorum().metadataDir()) : logDirs;
     }
 
     private static Stream<Path> directories(Map<String, String> entries) {
@@ -71,6 +124,7 @@ public final class StorageBootstrap {
      *
      * @param controllers Kafka's {@code id@host:port:directory-id,...}, or empty
      * @param standalone false for a node that joins a quorum; empty to let the config file decide
+     * @param users recorded only on an initial voter
      * @return the directories that did not have this cluster id yet
      */
     public static List<Path> format(
@@ -78,7 +132,8 @@ public final class StorageBootstrap {
             Map<String, String> environment,
             String clusterId,
             Optional<Boolean> standalone,
-            String controllers)
+            String controllers,
+            List<ScramCredentialSet> users)
             throws ConfigException, IOException {
         Map<String, String> stored = new LinkedHashMap<>();
         stored.put(ServerKey.CLUSTER_ID.key(), clusterId);
@@ -96,13 +151,15 @@ public final class StorageBootstrap {
             standalone.ifPresent(value -> stored.put(STANDALONE, value.toString()));
         }
         NodeConfig node = NodeConfig.load(config, stored, environment);
-        List<Path> logDirs = node.storage().logDirs();
+        if (!users.isEmpty() && node.controller() && !node.joinsQuorum()) {
+            stored.put(CREDENTIALS, encode(users));
+        }
         requireId(
                 config,
                 own.getOrDefault(ServerKey.CLUSTER_ID.key(), node.clusterId()).trim(),
                 clusterId);
         List<Path> unformatted = new ArrayList<>();
-        for (Path directory : logDirs.isEmpty() ? List.of(node.quorum().metadataDir()) : logDirs) {
+        for (Path directory : directories(node)) {
             Path identity = Stream.of(FILE, "meta.properties")
                     .map(directory::resolve)
                     .filter(Files::exists)
@@ -129,6 +186,11 @@ public final class StorageBootstrap {
 
     private static void write(Path directory, Map<String, String> values) throws IOException {
         Path temporary = Files.createDirectories(directory).resolve(FILE + LogFileNames.TEMPORARY);
+        if (values.containsKey(CREDENTIALS)) {
+            Files.deleteIfExists(temporary);
+            Files.createFile(
+                    temporary, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        }
         Files.write(
                 temporary,
                 values.entrySet().stream()
