@@ -231,13 +231,23 @@ fetch_flink() {
     dependency:copy-dependencies -DoutputDirectory="$PWD/target/flink"
 }
 
+# Unpacked, not installed: the packages' own scripts would look up a realm in DNS, and start system services.
+fetch_kdc() (
+  [ ! -d target/kdc ] || return 0
+  rm -rf target/kdc.tmp && mkdir -p target/kdc.tmp && cd target/kdc.tmp &&
+    apt-get download -qq krb5-kdc krb5-admin-server krb5-user || return
+  for package in *.deb; do dpkg-deb -x "$package" . || return; done
+  mv ../kdc.tmp ../kdc
+)
+
 install_tools() {
   local packages=(shellcheck)
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     # One call, before any background job starts, because apt holds a global lock.
-    if $full; then packages+=(kcat python3-kafka strace); fi
+    if $full; then packages+=(kcat python3-kafka strace libsasl2-modules-gssapi-mit libkadm5srv-mit12 libss2 libverto-libev1); fi
     if $containers; then packages+=(curl debootstrap debian-archive-keyring e2fsprogs iptables libfaketime xfsprogs); fi
     (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
+    if $full; then fetch_kdc || say "could not download the Kerberos KDC"; fi
   fi
   $full || return 0
   ensure_host_tools

@@ -4,8 +4,10 @@ import io.flotilla.cli.common.Table;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.ConfigMigration;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.SecurityConfig;
 import io.flotilla.server.config.ServerKey;
 import io.flotilla.server.input.InputFileException;
+import io.flotilla.server.security.KeytabAcceptor;
 import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -28,11 +30,21 @@ public final class ConfigCommand {
                     .getOut()
                     .println(file + " is valid: node " + config.nodeId() + " of cluster " + config.clusterId());
             config.remarks().forEach(remark -> spec.commandLine().getOut().println("warning: " + remark));
+            config.security().kerberos().forEach(this::checkKerberos);
             spec.commandLine().getOut().flush();
             return 0;
         } catch (ConfigException e) {
             spec.commandLine().getErr().println(e.getMessage());
             return 1;
+        }
+    }
+
+    /** Only warns, because the JAAS file and the keytab may exist only on the node's host. */
+    private void checkKerberos(SecurityConfig.Kerberos kerberos) {
+        try {
+            KeytabAcceptor.open(kerberos);
+        } catch (IllegalArgumentException e) {
+            spec.commandLine().getOut().println("warning: the node would not start here: " + e.getMessage());
         }
     }
 

@@ -58,14 +58,18 @@ final class FrameReader {
         return !backlog.isEmpty();
     }
 
-    /** The next frame, or null until more bytes or memory are available. Throws {@link InvalidFrameException}. */
+    /**
+     * The next frame, or null until more bytes or memory are available. Throws {@link InvalidFrameException}.
+     *
+     * @param rawToken whether it is a SASL token without a request header, which may be empty
+     */
     @Nullable
-    Frame next(boolean authenticated) {
+    Frame next(boolean authenticated, boolean rawToken) {
         if (reservation == null) {
             if (!fill(prefix)) {
                 return null;
             }
-            reservation = memory.reserve(checkedLength(authenticated), onGranted);
+            reservation = memory.reserve(checkedLength(authenticated, rawToken), onGranted);
         }
         if (!reservation.isGranted()) {
             return null;
@@ -88,7 +92,7 @@ final class FrameReader {
         return frame;
     }
 
-    private int checkedLength(boolean authenticated) {
+    private int checkedLength(boolean authenticated, boolean rawToken) {
         int length = prefix.getInt(0);
         if (length >>> Short.SIZE == TLS_HANDSHAKE) {
             throw new InvalidFrameException("it began a TLS handshake; set security.protocol=PLAINTEXT");
@@ -97,7 +101,7 @@ final class FrameReader {
             throw new InvalidFrameException("a request before authentication has " + length + " bytes; the limit is "
                     + UNAUTHENTICATED_BYTES_MAX);
         }
-        if (length < KafkaRequest.FRAME_BYTES_MIN || length > ListenerOptions.MESSAGE_BYTES_MAX) {
+        if (length < (rawToken ? 0 : KafkaRequest.FRAME_BYTES_MIN) || length > ListenerOptions.MESSAGE_BYTES_MAX) {
             throw new InvalidFrameException("a request has " + length + " bytes; the limits are "
                     + KafkaRequest.FRAME_BYTES_MIN + " and " + ListenerOptions.MESSAGE_BYTES_MAX
                     + " (see the client's max.request.size)");

@@ -287,7 +287,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
         while (mayReadNextFrame()) {
             if (next == null) {
-                next = frames.next(session.isAuthenticated());
+                next = frames.next(session.isAuthenticated(), session.expectsRawToken());
             }
             FrameReader.Frame frame = next;
             if (frame == null) {

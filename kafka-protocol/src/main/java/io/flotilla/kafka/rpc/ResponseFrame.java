@@ -23,6 +23,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.apache.kafka.common.record.internal.BaseRecords;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One encoded response: its fields in one buffer, interleaved with the {@link NettyRecords} of a fetch, which are not
@@ -44,9 +45,15 @@ final class ResponseFrame {
 
     private ResponseFrame() {}
 
-    /** A raw SASL token without a response header, for a client that used SaslHandshake version 0. */
-    static ResponseFrame ofToken(ByteBufAllocator allocator, byte[] token) {
+    /**
+     * A raw SASL token without a response header, for a client that used SaslHandshake version 0. Null sends nothing.
+     */
+    static ResponseFrame ofToken(ByteBufAllocator allocator, byte @Nullable [] token) {
         var frame = new ResponseFrame();
+        if (token == null) {
+            frame.messages.add(Unpooled.EMPTY_BUFFER);
+            return frame;
+        }
         frame.bufferBytes = Integer.BYTES + token.length;
         frame.messages.add(
                 allocator.ioBuffer(frame.bufferBytes).writeInt(token.length).writeBytes(token));

@@ -36,6 +36,7 @@ final class SaslSession {
     private String mechanism = "";
     private boolean rawTokens;
     private @Nullable ScramExchange scram;
+    private @Nullable GssapiExchange gssapi;
     private volatile @Nullable Identity identity;
     private volatile boolean failed;
 
@@ -143,11 +144,12 @@ final class SaslSession {
     }
 
     /** Drops the messages of library exceptions, because they may quote the token. */
-    private byte[] evaluate(byte[] token) {
+    private byte @Nullable [] evaluate(byte[] token) {
         try {
             return switch (mechanism) {
                 case Authenticator.PLAIN -> plain(token);
                 case Authenticator.OAUTHBEARER -> bearer(new OAuthBearerClientInitialResponse(token));
+                case Authenticator.GSSAPI -> gssapi(token);
                 default -> scram(token);
             };
         } catch (SaslException | KafkaException | IllegalArgumentException | GeneralSecurityException e) {
@@ -183,6 +185,19 @@ final class SaslSession {
         }
         identity = proved;
         return new byte[0];
+    }
+
+    /** Null if no response is due: without request headers, the client's last token gets none. */
+    private byte @Nullable [] gssapi(byte[] token) {
+        if (gssapi == null) {
+            gssapi = new GssapiExchange(security.authenticator());
+        }
+        byte[] challenge = gssapi.evaluate(token);
+        gssapi.identity().ifPresent(proved -> {
+            gssapi = null;
+            complete(proved, "");
+        });
+        return challenge != null || rawTokens ? challenge : new byte[0];
     }
 
     private byte[] scram(byte[] token) throws SaslException, GeneralSecurityException {

@@ -24,17 +24,27 @@ final class KraftSecurity {
     private static final String MECHANISMS = ServerKey.SASL_ENABLED_MECHANISMS.key();
     private static final String CLIENT_AUTH = ServerKey.SSL_CLIENT_AUTH.key();
     private static final String CERTIFICATE_LOGIN = ServerKey.SASL_CERTIFICATE_LOGIN_ENABLE.key();
+    private static final String SUBJECT_RULES = ServerKey.SSL_PRINCIPAL_MAPPING_RULES.key();
+    private static final String GSSAPI_JAAS = ServerKey.GSSAPI_SASL_JAAS_CONFIG.key();
     private static final String REAUTH = ServerKey.CONNECTIONS_MAX_REAUTH_MS.key();
     private static final String NODES_USE_CERTIFICATES = "nodes always authenticate each other with certificates";
     private static final String OAUTH = "org\\.apache\\.kafka\\.common\\.security\\.oauthbearer\\.(secured\\.)?";
 
     /** The part after a listener's prefix: a mechanism, for some SASL keys, and the key. */
     private static final Pattern LISTENER_KEY = Pattern.compile(
-            "(?:(scram-sha-256|scram-sha-512|plain|oauthbearer)\\.(?!ssl\\.))?((?:ssl|sasl|principal)\\..*|" + REAUTH
-                    + ")");
+            "(?:(scram-sha-256|scram-sha-512|plain|oauthbearer|gssapi)\\.(?!ssl\\.))?((?:ssl|sasl|principal)\\..*|"
+                    + REAUTH + ")");
 
     /** Keys that Flotilla does not have, with the values for which it is at least as strict as Kafka. */
     private static final List<Redundant> REDUNDANT = List.of(
+            new Redundant(
+                    "sasl\\.kerberos\\.(kinit\\.cmd|min\\.time\\.before\\.relogin|ticket\\.renew\\..*)",
+                    ".*",
+                    "a broker needs no Kerberos ticket of its own"),
+            new Redundant(
+                    "sasl\\.jaas\\.config",
+                    "\\S+\\.Krb5LoginModule\\s[^;]*;",
+                    "as in Kafka, a broker reads listener.name.NAME." + GSSAPI_JAAS),
             new Redundant(
                     "sasl\\.mechanism\\.(inter\\.broker|controller)\\.protocol|sasl\\.login\\..*"
                             + "|sasl\\.oauthbearer\\.token\\.endpoint\\.url",
@@ -68,7 +78,7 @@ final class KraftSecurity {
             new Redundant(
                     "ssl\\.principal\\.mapping\\.rules|principal\\.builder\\.class",
                     "DEFAULT|org\\.apache\\.kafka\\.common\\.security\\.authenticator\\.DefaultKafkaPrincipalBuilder",
-                    "principals are always named as by Kafka's default"));
+                    "that is the default"));
 
     private final Map<String, String> entries;
     private final Map<String, String> protocols;
@@ -123,9 +133,19 @@ final class KraftSecurity {
         if (clientsWith("SASL_.*").stream()
                 .anyMatch(
                         name -> !entries.containsKey(MECHANISMS) && !entries.containsKey(ownName(name, MECHANISMS)))) {
-            notes.add("sasl.enabled.mechanisms is not set: Flotilla's mechanisms replace Kafka's default, GSSAPI");
+            if (hasKerberosKeys()) {
+                entries.put(MECHANISMS, Authenticator.GSSAPI);
+                notes.add("derived " + MECHANISMS + "=GSSAPI, which is Kafka's default");
+            } else {
+                notes.add("sasl.enabled.mechanisms is not set: Flotilla's mechanisms replace Kafka's default, GSSAPI");
+            }
         }
         return notes;
+    }
+
+    private boolean hasKerberosKeys() {
+        return ListenerKey.KERBEROS_KEYS.stream()
+                .anyMatch(key -> entries.keySet().stream().anyMatch(name -> name.endsWith(key.key())));
     }
 
     /**
@@ -205,7 +225,8 @@ final class KraftSecurity {
     private void translate(Prefixed entry) {
         String key = entry.key();
         String value = entries.getOrDefault(entry.name(), "").trim();
-        boolean login = key.startsWith("sasl.") || key.equals(CLIENT_AUTH) || key.equals(REAUTH);
+        boolean login = key.startsWith("sasl.")
+                || List.of(CLIENT_AUTH, SUBJECT_RULES, REAUTH).contains(key);
         if (!protocols.containsKey(entry.listener())) {
             drop(entry.name(), "this node has no listener " + entry.listener());
         } else if (!usesTls(entry.listener()) && !(usesSasl(entry.listener()) && !key.startsWith("ssl."))) {
@@ -213,6 +234,9 @@ final class KraftSecurity {
                     + (key.startsWith("ssl.") ? "TLS" : "SASL") + "; " + NEVER_IGNORED);
         } else if (login && !clients.containsKey(entry.listener())) {
             drop(entry.name(), NODES_USE_CERTIFICATES);
+        } else if (entry.name().equals(prefix(entry.listener()) + GSSAPI_JAAS)) {
+            entries.remove(entry.name());
+            translated.put(ownName(entry.listener(), GSSAPI_JAAS), value);
         } else if (key.equals("sasl.jaas.config") && value.contains("user_")) {
             throw new IllegalArgumentException(entry.name() + " lists users, and " + NEVER_IGNORED
                     + "; remove it, and create them with 'flotilla users --create'");
@@ -221,7 +245,7 @@ final class KraftSecurity {
         } else if (login && ServerKey.named(key).isPresent()) {
             if (clients.size() == 1) {
                 rename(entry.name(), key, value);
-            } else if (key.equals(CLIENT_AUTH) || key.equals(MECHANISMS)) {
+            } else if (ServerKey.named(key).filter(ListenerKey::isPerListener).isPresent()) {
                 entries.remove(entry.name());
                 translated.put(ownName(entry.listener(), key), value);
             } else {

@@ -19,7 +19,13 @@ record ListenerKey(String listener, ServerKey key) {
             .filter(key -> key.key().matches("ssl\\.(keystore|truststore|key)\\..*"))
             .toList();
 
-    private static final Pattern NAME = Pattern.compile("listener\\.name\\.([a-z0-9_.-]+?)\\.((?:ssl|sasl)\\..*)");
+    static final List<ServerKey> KERBEROS_KEYS = List.of(
+            ServerKey.GSSAPI_SASL_JAAS_CONFIG,
+            ServerKey.SASL_KERBEROS_SERVICE_NAME,
+            ServerKey.SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES);
+
+    private static final Pattern NAME =
+            Pattern.compile("listener\\.name\\.([a-z0-9_.-]+?)\\.((?:ssl|sasl|gssapi(?=\\.sasl\\.jaas))\\..*)");
 
     /** Empty unless the name has the prefix, and a key that can differ between listeners. */
     static Optional<ListenerKey> parse(String name) {
@@ -32,7 +38,11 @@ record ListenerKey(String listener, ServerKey key) {
     }
 
     static boolean isPerListener(ServerKey key) {
-        return key == ServerKey.SSL_CLIENT_AUTH || key == ServerKey.SASL_ENABLED_MECHANISMS || STORE_KEYS.contains(key);
+        return key == ServerKey.SSL_CLIENT_AUTH
+                || key == ServerKey.SASL_ENABLED_MECHANISMS
+                || key == ServerKey.SSL_PRINCIPAL_MAPPING_RULES
+                || STORE_KEYS.contains(key)
+                || KERBEROS_KEYS.contains(key);
     }
 
     static String prefix(String listener) {

@@ -3,7 +3,10 @@ package io.flotilla.server.config;
 import com.google.common.base.Splitter;
 import io.flotilla.broker.request.security.Authenticator;
 import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.client.internal.security.Secret;
 import io.flotilla.client.internal.security.StoreFile;
+import io.flotilla.kafka.security.KerberosJaas;
+import io.flotilla.kafka.security.PrincipalRules;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerRegistration;
 import java.util.ArrayList;
@@ -17,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 
@@ -93,8 +97,16 @@ public record SecurityConfig(
      * What a client listener or the HTTP listener demands of its clients.
      *
      * @param mechanisms empty unless the protocol has SASL
+     * @param subjectRules ssl.principal.mapping.rules
+     * @param kerberos present on a broker, if the mechanisms include GSSAPI
      */
-    public record ListenerSecurity(Protocol protocol, Stores stores, String clientAuth, List<String> mechanisms) {
+    public record ListenerSecurity(
+            Protocol protocol,
+            Stores stores,
+            String clientAuth,
+            List<String> mechanisms,
+            String subjectRules,
+            Optional<Kerberos> kerberos) {
         /** PLAIN and OAUTHBEARER show their secret to the network, so without TLS they are never a default. */
         static ListenerSecurity of(ServerProperties properties, String listener, Protocol protocol) {
             boolean given = properties.listenerValues().containsKey(new ListenerKey(listener, MECHANISMS))
@@ -102,15 +114,38 @@ public record SecurityConfig(
             boolean tokens = !properties
                     .text(ServerKey.SASL_OAUTHBEARER_JWKS_ENDPOINT_URL)
                     .isEmpty();
-            return new ListenerSecurity(
-                    protocol,
-                    Stores.of(key -> properties.text(listener, key)),
-                    properties.text(listener, ServerKey.SSL_CLIENT_AUTH),
+            List<String> mechanisms =
                     split(protocol.isSasl() ? properties.text(listener, MECHANISMS) : "", ',').stream()
                             .filter(name -> given || protocol.isTls() || name.startsWith("SCRAM-"))
                             .filter(name -> given || tokens || !name.equals(Authenticator.OAUTHBEARER))
                             .distinct()
-                            .toList());
+                            .toList();
+            return new ListenerSecurity(
+                    protocol,
+                    Stores.of(key -> properties.text(listener, key)),
+                    properties.text(listener, ServerKey.SSL_CLIENT_AUTH),
+                    mechanisms,
+                    properties.text(listener, ServerKey.SSL_PRINCIPAL_MAPPING_RULES),
+                    mechanisms.contains(Authenticator.GSSAPI)
+                                    && Roles.of(properties).broker()
+                            ? Optional.of(Kerberos.of(properties, listener))
+                            : Optional.empty());
+        }
+    }
+
+    /**
+     * The settings of GSSAPI on one listener.
+     *
+     * @param listener its name in Kafka, which prefixes its section of a JAAS file
+     * @param jaas empty to read the JVM's JAAS file
+     */
+    public record Kerberos(String listener, Secret jaas, String serviceName, String rules) {
+        static Kerberos of(ServerProperties properties, String listener) {
+            return new Kerberos(
+                    listener.replaceFirst("^KAFKA_(INTERNAL|RAFT|HTTP|CLIENT)$", "$1"),
+                    new Secret(properties.text(listener, ServerKey.GSSAPI_SASL_JAAS_CONFIG)),
+                    properties.text(listener, ServerKey.SASL_KERBEROS_SERVICE_NAME),
+                    properties.text(listener, ServerKey.SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES));
         }
     }
 
@@ -176,6 +211,13 @@ public record SecurityConfig(
         return clientsAndHttp().anyMatch(listener -> listener.protocol().isSasl());
     }
 
+    /** The settings of each client listener that has GSSAPI. */
+    public List<Kerberos> kerberos() {
+        return clients.values().stream()
+                .flatMap(listener -> listener.kerberos().stream())
+                .toList();
+    }
+
     private Stream<ListenerSecurity> clientsAndHttp() {
         return Stream.concat(clients.values().stream(), Stream.of(http));
     }
@@ -191,13 +233,7 @@ public record SecurityConfig(
         }
         properties.listenerValues().keySet().forEach(key -> checkPrefixed(key, problems));
         for (ServerKey key : ServerKey.values()) {
-            String missing = key.key().matches("ssl\\..*|security\\..*") && !usesTls()
-                    ? "an SSL or SASL_SSL listener"
-                    : key.key().startsWith("sasl.") && !usesSasl() && broker
-                            ? "a SASL_SSL or SASL_PLAINTEXT listener"
-                            : key == ServerKey.SUPER_USERS && !acls.enabled()
-                                    ? ServerKey.AUTHORIZER_CLASS_NAME.key()
-                                    : "";
+            String missing = missingFor(key, broker);
             if (!missing.isEmpty()
                     && properties.isValid(key)
                     && !key.defaultValue().equals(Optional.of(properties.text(key)))) {
@@ -228,6 +264,20 @@ public record SecurityConfig(
         }
     }
 
+    /** What the key needs in order to have an effect; empty if it has one. */
+    private String missingFor(ServerKey key, boolean broker) {
+        if (key.key().matches("ssl\\..*|security\\..*") && !usesTls()) {
+            return "an SSL or SASL_SSL listener";
+        }
+        if (key.key().startsWith("sasl.") && !usesSasl() && broker) {
+            return "a SASL_SSL or SASL_PLAINTEXT listener";
+        }
+        if (ListenerKey.KERBEROS_KEYS.contains(key) && kerberos().isEmpty() && broker) {
+            return "GSSAPI in " + MECHANISMS.key();
+        }
+        return key == ServerKey.SUPER_USERS && !acls.enabled() ? ServerKey.AUTHORIZER_CLASS_NAME.key() : "";
+    }
+
     /** A misspelled name must not leave a listener without the security that was meant for it. */
     private void checkProtocolMap(Map<String, Protocol> named, List<String> problems) {
         List<String> names = clients.keySet().stream().map(ClientListener::name).toList();
@@ -246,14 +296,16 @@ public record SecurityConfig(
     }
 
     private void checkPrefixed(ListenerKey key, List<String> problems) {
-        boolean sasl = key.key() == MECHANISMS;
+        boolean kerberos = ListenerKey.KERBEROS_KEYS.contains(key.key());
+        boolean sasl = kerberos || key.key() == MECHANISMS;
         boolean applies = clients.entrySet().stream()
                 .filter(client -> client.getKey().name().equals(key.listener()))
+                .filter(client -> !kerberos || client.getValue().kerberos().isPresent())
                 .map(client -> client.getValue().protocol())
                 .anyMatch(sasl ? Protocol::isSasl : Protocol::isTls);
         if (!applies) {
-            problems.add(key.name() + " needs a client listener " + key.listener() + " with " + (sasl ? "SASL" : "TLS")
-                    + "; " + KraftSecurity.NEVER_IGNORED);
+            problems.add(key.name() + " needs a client listener " + key.listener() + " with "
+                    + (kerberos ? "GSSAPI" : sasl ? "SASL" : "TLS") + "; " + KraftSecurity.NEVER_IGNORED);
         }
     }
 
@@ -270,7 +322,7 @@ public record SecurityConfig(
                 return;
             }
             if (client != null && protocol == Protocol.SASL_PLAINTEXT) {
-                boolean secrets = client.mechanisms().stream().anyMatch(each -> !each.startsWith("SCRAM-"));
+                boolean secrets = client.mechanisms().stream().anyMatch(each -> !each.matches("SCRAM-.*|GSSAPI"));
                 warnings.add(name + "://" + endpoint + " is SASL_PLAINTEXT: "
                         + (secrets ? "passwords, tokens and records" : "records") + " cross the network in clear text");
             } else if (!protocol.isTls() || protocols.acceptsPlaintext()) {
@@ -310,11 +362,32 @@ public record SecurityConfig(
     }
 
     static Optional<String> protocolsDefect(String text) {
+        return defect(() -> protocols(text));
+    }
+
+    static Optional<String> subjectRulesDefect(String text) {
+        return defect(() -> PrincipalRules.forCertificates(text))
+                .map(cause -> "must be a list of RULE:pattern/replacement/[L|U] or DEFAULT. " + cause);
+    }
+
+    static Optional<String> kerberosRulesDefect(String text) {
+        return defect(() -> PrincipalRules.forKerberos(text, ""))
+                .map(cause -> "must be a list of RULE:[n:format](pattern)s/from/to/[L|U] or DEFAULT. " + cause);
+    }
+
+    static Optional<String> jaasDefect(String text) {
+        return text.isEmpty() ? Optional.empty() : defect(() -> KerberosJaas.load(CLIENT, text));
+    }
+
+    private static Optional<String> defect(Runnable parser) {
         try {
-            protocols(text);
+            parser.run();
             return Optional.empty();
         } catch (IllegalArgumentException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+            return Optional.of(
+                    e instanceof PatternSyntaxException regex
+                            ? regex.getDescription()
+                            : String.valueOf(e.getMessage()));
         }
     }
 

@@ -81,6 +81,11 @@ public enum ServerKey {
             "none",
             ValueCheck.oneOf("none", "requested", "required"),
             "whether clients authenticate with certificates: none, requested or required"),
+    SSL_PRINCIPAL_MAPPING_RULES(
+            "ssl.principal.mapping.rules",
+            "DEFAULT",
+            ValueCheck.notBlank().and(SecurityConfig::subjectRulesDefect),
+            "rules that derive a user name from a client certificate's subject"),
     SSL_NODE_SUBJECT(
             "ssl.node.subject",
             "OU=flotilla-node",
@@ -95,8 +100,8 @@ public enum ServerKey {
     SASL_ENABLED_MECHANISMS(
             "sasl.enabled.mechanisms",
             "SCRAM-SHA-256,SCRAM-SHA-512,PLAIN,OAUTHBEARER",
-            ValueCheck.listOf("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER"),
-            "mechanisms of a SASL listener; OAUTHBEARER also needs a JWKS;"
+            ValueCheck.listOf("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER", "GSSAPI"),
+            "mechanisms of a SASL listener; OAUTHBEARER also needs a JWKS, and GSSAPI a keytab;"
                     + " unless this is set, SASL_PLAINTEXT has only SCRAM"),
     SASL_CERTIFICATE_LOGIN_ENABLE(
             "sasl.certificate.login.enable",
@@ -104,6 +109,21 @@ public enum ServerKey {
             ValueCheck.oneOf("true", "false"),
             "whether a client certificate can take the place of a password or token on a SASL_SSL listener; "
                     + "false by default in a Kafka file"),
+    GSSAPI_SASL_JAAS_CONFIG(
+            "gssapi.sasl.jaas.config",
+            "",
+            SecurityConfig::jaasDefect,
+            "a Krb5LoginModule with keyTab and principal; overrides the JAAS file"),
+    SASL_KERBEROS_SERVICE_NAME(
+            "sasl.kerberos.service.name",
+            "",
+            ValueCheck.any(),
+            "the first component of the broker's Kerberos principal"),
+    SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES(
+            "sasl.kerberos.principal.to.local.rules",
+            "DEFAULT",
+            SecurityConfig::kerberosRulesDefect,
+            "rules that derive a user name from a Kerberos principal"),
     SASL_OAUTHBEARER_JWKS_ENDPOINT_URL(
             "sasl.oauthbearer.jwks.endpoint.url",
             "",
@@ -708,7 +728,7 @@ public enum ServerKey {
 
     /** Whether its value must stay out of logs, descriptions and process arguments. */
     public boolean isSecret() {
-        return key.endsWith(".password");
+        return key.endsWith(".password") || key.endsWith(".jaas.config");
     }
 
     ConfigType type() {

@@ -151,7 +151,9 @@ public final class ServerProperties {
                         .key()
                         .defect(value.trim())
                         .ifPresentOrElse(
-                                defect -> problems.add(origin + name + "=" + ErrorMessages.excerpt(value) + ": "
+                                defect -> problems.add(origin
+                                        + name
+                                        + shown(prefixed.get().key(), value)
                                         + ErrorMessages.excerpt(defect)),
                                 () -> listenerValues.put(prefixed.get(), value.trim()));
             } else if (name.equals(BROKER_ID)) {
@@ -188,13 +190,15 @@ public final class ServerProperties {
                 values.remove(key);
             });
         } else if (value != null) {
-            key.defect(value)
-                    .ifPresent(defect ->
-                            reject(key, "=" + ErrorMessages.excerpt(value) + ": " + ErrorMessages.excerpt(defect)));
+            key.defect(value).ifPresent(defect -> reject(key, shown(key, value) + ErrorMessages.excerpt(defect)));
         } else if (key.defaultValue().isEmpty()) {
             reject(key, " is not set: " + key.documentation());
         }
         key.defaultValue().ifPresent(fallback -> values.putIfAbsent(key, fallback));
+    }
+
+    private static String shown(ServerKey key, String value) {
+        return key.isSecret() ? " is invalid: " : "=" + ErrorMessages.excerpt(value) + ": ";
     }
 
     private void reject(ServerKey key, String problem) {

@@ -146,7 +146,8 @@ public final class Exchange {
         List<String> mechanisms = connection.security.mechanisms(connection.channel);
         boolean passwords = !connection.security.authenticator().refusesClearPasswords();
         return mechanisms.stream()
-                .filter(mechanism -> passwords || mechanism.equals(Authenticator.OAUTHBEARER))
+                .filter(mechanism -> (passwords && Authenticator.usesPassword(mechanism))
+                        || mechanism.equals(Authenticator.OAUTHBEARER))
                 .map(mechanism -> mechanism.equals(Authenticator.OAUTHBEARER) ? "Bearer" : "Password")
                 .distinct()
                 .toList();

@@ -11,6 +11,7 @@ import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.broker.request.security.TokenVerifier;
 import io.flotilla.client.internal.rpc.JvmNameResolverProvider;
+import io.flotilla.kafka.security.PrincipalRules;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
@@ -60,6 +61,7 @@ public final class NodeSecurity implements MetricGroup {
     /**
      * @param workers check passwords and tokens
      * @throws IOException if a key store or trust store cannot be used
+     * @throws IllegalArgumentException if a JAAS configuration or keytab cannot be used
      */
     public NodeSecurity(SecurityConfig config, Executor workers, Clock clock) throws IOException {
         this.config = config;
@@ -85,7 +87,9 @@ public final class NodeSecurity implements MetricGroup {
                     demands.protocol().isTls() && !protocols.acceptsPlaintext(),
                     demands.mechanisms(),
                     config.certificateLogin(),
-                    demands.protocol() == SecurityConfig.Protocol.SASL_PLAINTEXT);
+                    demands.protocol() == SecurityConfig.Protocol.SASL_PLAINTEXT,
+                    demands.protocol().isTls() ? PrincipalRules.forCertificates(demands.subjectRules()) : Optional::of,
+                    demands.kerberos().map(KeytabAcceptor::open));
             return new ClientSecurity(
                     listener,
                     new Authenticator(settings, this::metadata, authorizer, tokens, workers, clock),

@@ -144,7 +144,6 @@ class KraftSecurityTest {
             strings = {
                 "ssl.enabled.protocols=TLSv1.3",
                 "ssl.cipher.suites=TLS_AES_256_GCM_SHA384",
-                "ssl.principal.mapping.rules=RULE:^CN=(.*?),.*$/$1/,DEFAULT",
                 "principal.builder.class=com.example.Principals",
                 "sasl.kerberos.service.name=kafka",
                 "sasl.oauthbearer.jwks.endpoint.refresh.ms=60000",
@@ -172,6 +171,29 @@ class KraftSecurityTest {
                 .hasMessageContainingAll("1 problem", "never ignores a security setting")
                 .hasMessageNotContaining("=secret")
                 .hasMessageNotContaining("\"secret");
+    }
+
+    @Test
+    void aListenersMappingRulesOverrideTheSharedOnesEvenAfterMigration() throws Exception {
+        String kafka = SECURE + """
+                listeners=EXTERNAL://localhost:9092,CONTROLLER://localhost:9093,ELSEWHERE://localhost:9094
+                inter.broker.listener.clients.enable=true
+                ssl.principal.mapping.rules=RULE:^CN=(\\\\w+),.*$/$1/L,DEFAULT
+                listener.name.controller.ssl.principal.mapping.rules=RULE:.*/node/
+                listener.name.external.ssl.principal.mapping.rules=DEFAULT""";
+
+        for (String text : new String[] {kafka, ConfigMigration.migrate(file(kafka), "")}) {
+            assertThat(load(text).security().clients().values())
+                    .extracting(SecurityConfig.ListenerSecurity::subjectRules)
+                    .containsExactly("RULE:^CN=(\\w+),.*$/$1/L,DEFAULT", "DEFAULT");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "default", "RULE:^CN=(.*)$/$1", "RULE:^CN=(.*$/$1/"})
+    void anInvalidMappingRuleFailsStartup(String rules) {
+        assertThatThrownBy(() -> load(SECURE + "ssl.principal.mapping.rules=" + rules))
+                .hasMessageContainingAll("1 problem", "line 11: ssl.principal.mapping.rules=" + rules + ": must");
     }
 
     @Test

@@ -81,7 +81,7 @@ class ListenersTest {
             listener.name.outside.ssl.client.auth=required | needs a client listener OUTSIDE with TLS
             listener.name.inside.sasl.enabled.mechanisms=PLAIN | needs a client listener INSIDE with SASL
             listener.name.outsdie.sasl.enabled.mechanisms=PLAIN | needs a client listener OUTSDIE
-            listener.name.outside.sasl.enabled.mechanisms=GSSAPI | line 8: listener.name.outside.sasl
+            listener.name.outside.sasl.enabled.mechanisms=NTLM | line 8: listener.name.outside.sasl
             """)
     void aBadListenerSettingIsRefusedWithItsCause(String line, String cause) {
         assertThatThrownBy(() -> load(OWN + line)).hasMessageContainingAll("1 problem", cause);

@@ -26,12 +26,13 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Establishes who a client is, from its certificate, password or token. Failures are FlotillaExceptions. Thread-safe;
- * only the methods that say so block.
+ * Establishes who a client is, from its certificate, password, token or ticket. Failures are FlotillaExceptions.
+ * Thread-safe; only the methods that say so block.
  */
 public final class Authenticator {
     public static final String PLAIN = "PLAIN";
     public static final String OAUTHBEARER = "OAUTHBEARER";
+    public static final String GSSAPI = "GSSAPI";
 
     /** An address may fail this many logins in a burst, and then one per second. */
     static final int FAILURES_BURST = 20;
@@ -40,6 +41,9 @@ public final class Authenticator {
     static final int PENDING_PER_ADDRESS_MAX = 100;
 
     private static final long FAILURE_NANOS = 1_000_000_000L;
+
+    private static final String ONLY_KERBEROS = "this listener requires GSSAPI, which only Kafka's clients have;"
+            + " use another listener, or add a mechanism to its sasl.enabled.mechanisms";
 
     private final Settings settings;
     private final Supplier<Optional<MetadataImage>> metadata;
@@ -57,11 +61,18 @@ public final class Authenticator {
      * @param mechanisms the enabled SASL mechanisms; unless empty, a TLS client must authenticate
      * @param certificateLogin whether a client certificate can take the place of those mechanisms
      * @param plaintextLogin whether clients log in without TLS, as on a SASL_PLAINTEXT listener
+     * @param subjects ssl.principal.mapping.rules
+     * @param kerberos present if clients can log in with GSSAPI
      */
     public record Settings(
-            boolean requiresTls, List<String> mechanisms, boolean certificateLogin, boolean plaintextLogin) {
+            boolean requiresTls,
+            List<String> mechanisms,
+            boolean certificateLogin,
+            boolean plaintextLogin,
+            PrincipalMapper subjects,
+            Optional<KerberosAcceptor> kerberos) {
         public Settings(boolean requiresTls, List<String> mechanisms) {
-            this(requiresTls, mechanisms, true, false);
+            this(requiresTls, mechanisms, true, false, Optional::of, Optional.empty());
         }
     }
 
@@ -91,6 +102,10 @@ public final class Authenticator {
         return tls != null || settings.plaintextLogin() ? mechanisms() : List.of();
     }
 
+    public static boolean usesPassword(String mechanism) {
+        return !mechanism.equals(OAUTHBEARER) && !mechanism.equals(GSSAPI);
+    }
+
     /** Whether a Basic header is refused because it shows the password to the network, which only PLAIN permits. */
     public boolean refusesClearPasswords() {
         return settings.plaintextLogin() && !mechanisms().contains(PLAIN);
@@ -100,7 +115,7 @@ public final class Authenticator {
     public boolean needsNoLogin(@Nullable SSLSession tls) {
         return tls == null
                 ? !settings.requiresTls() && !settings.plaintextLogin()
-                : mechanisms().isEmpty() || ofCertificate(tls).isPresent();
+                : mechanisms().isEmpty() || certificate(tls).isPresent();
     }
 
     /** The identity of a client that sends no password or token. */
@@ -121,12 +136,17 @@ public final class Authenticator {
                                             : "this listener requires a login; use security.protocol=SASL_PLAINTEXT")
                             .error());
         }
-        Optional<Identity> certified = Optional.ofNullable(tls).flatMap(this::ofCertificate);
+        Optional<Identity> certified = Optional.ofNullable(tls)
+                .flatMap(this::certificate)
+                .map(certificate -> ofCertificate(certificate, host));
         if (certified.isEmpty() && tls != null && !mechanisms().isEmpty()) {
             String logins = settings.certificateLogin()
                     ? "a password, a token or a client certificate"
                     : "a password or a token";
-            throw audited(host, failed("this listener requires " + logins).error());
+            throw audited(
+                    host,
+                    failed(mechanisms().equals(List.of(GSSAPI)) ? ONLY_KERBEROS : "this listener requires " + logins)
+                            .error());
         }
         Identity identity = certified.orElse(Identity.ANONYMOUS);
         if (!identity.isValid()) {
@@ -136,19 +156,50 @@ public final class Authenticator {
         return identity;
     }
 
-    private Optional<Identity> ofCertificate(SSLSession tls) {
+    private Optional<X509Certificate> certificate(SSLSession tls) {
         if (!settings.certificateLogin() && !mechanisms().isEmpty()) {
             return Optional.empty();
         }
         try {
-            var certificate = (X509Certificate) tls.getPeerCertificates()[0];
-            @SuppressWarnings("JavaUtilDate") // the type of the JDK's API
-            long expiresAtMs = certificate.getNotAfter().getTime();
-            return Optional.of(new Identity(
-                    Acl.USER + certificate.getSubjectX500Principal().getName(), () -> clock.wallMs() <= expiresAtMs));
+            return Optional.of((X509Certificate) tls.getPeerCertificates()[0]);
         } catch (SSLPeerUnverifiedException e) {
             return Optional.empty();
         }
+    }
+
+    private Identity ofCertificate(X509Certificate certificate, String host) {
+        @SuppressWarnings("JavaUtilDate") // the type of the JDK's API
+        long expiresAtMs = certificate.getNotAfter().getTime();
+        String subject = certificate.getSubjectX500Principal().getName();
+        try {
+            return new Identity(
+                    principal(subject, settings.subjects(), "ssl.principal.mapping.rules"),
+                    () -> clock.wallMs() <= expiresAtMs);
+        } catch (FlotillaException e) {
+            throw audited(host, e.error());
+        }
+    }
+
+    /** Only for a listener with GSSAPI. */
+    public KerberosAcceptor kerberos() {
+        return settings.kerberos().orElseThrow();
+    }
+
+    /** As in Kafka, the session outlives the ticket. Call it within {@link #attempt}. */
+    public Identity ofTicket(String client) {
+        return new Identity(principal(client, kerberos(), "sasl.kerberos.principal.to.local.rules"), () -> true);
+    }
+
+    /**
+     * A mapped name is never a node's: the internal principal has no {@code User:} prefix, and ANONYMOUS, which is a
+     * super user where nodes connect in plaintext, is refused.
+     */
+    private static String principal(String name, PrincipalMapper rules, String key) {
+        String user = rules.user(name).orElseThrow(() -> failed("no rule of " + key + " maps " + name + " to a user"));
+        if (user.equals("ANONYMOUS") || (user.isEmpty() && !name.isEmpty())) {
+            throw failed(key + " maps " + name + " to the reserved name '" + user + "'");
+        }
+        return Acl.USER + user;
     }
 
     /** Checks an HTTP {@code Authorization} header, Basic or Bearer. */
@@ -166,8 +217,11 @@ public final class Authenticator {
             if (pair.length < 2) {
                 throw failed("the authorization header must be 'Basic base64(user:password)' or 'Bearer token'");
             }
-            if (mechanisms().equals(List.of(OAUTHBEARER))) {
-                throw failed("passwords are not in sasl.enabled.mechanisms; send a bearer token");
+            if (mechanisms().stream().noneMatch(Authenticator::usesPassword)) {
+                throw failed(
+                        mechanisms().contains(OAUTHBEARER)
+                                ? "passwords are not in sasl.enabled.mechanisms; send a bearer token"
+                                : ONLY_KERBEROS);
             }
             if (refusesClearPasswords()) {
                 throw failed(noClearPasswords());
@@ -178,7 +232,7 @@ public final class Authenticator {
 
     private String noClearPasswords() {
         return "this SASL_PLAINTEXT listener requires " + String.join(" or ", mechanisms())
-                + ", and gRPC and HTTP have no SCRAM; use another listener, or add PLAIN to its"
+                + ", and gRPC and HTTP have no SCRAM or GSSAPI; use another listener, or add PLAIN to its"
                 + " sasl.enabled.mechanisms to accept passwords in clear text";
     }
 
