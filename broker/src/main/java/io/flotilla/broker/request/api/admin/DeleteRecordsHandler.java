@@ -2,9 +2,9 @@ package io.flotilla.broker.request.api.admin;
 
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.loop.Steps;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.GrpcPeerClient;
+import io.flotilla.broker.request.api.Steps;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -2,7 +2,6 @@ package io.flotilla.broker.request.api.data;
 
 import static io.flotilla.model.security.AclOperation.DESCRIBE;
 
-import io.flotilla.broker.loop.Steps;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.EpochEndParams;
@@ -13,6 +12,7 @@ import io.flotilla.broker.replication.partition.request.OffsetSearchParams;
 import io.flotilla.broker.replication.partition.request.OffsetSearchResult;
 import io.flotilla.broker.replication.partition.request.OffsetSpec;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.request.api.Steps;
 import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.LogTruncatedException;

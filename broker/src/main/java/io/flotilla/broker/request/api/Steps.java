@@ -1,6 +1,7 @@
-package io.flotilla.broker.loop;
+package io.flotilla.broker.request.api;
 
 import com.google.common.collect.Lists;
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import java.util.ArrayList;
 import java.util.List;
