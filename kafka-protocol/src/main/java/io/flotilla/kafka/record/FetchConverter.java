@@ -100,13 +100,13 @@ public final class FetchConverter {
 
     /**
      * Ends the batches with an empty one in place of this empty or aborted batch. If there are no others, an aborted
-     * batch becomes an abort marker instead: after a lone empty batch, kafka-go rewinds and kafkajs does not advance.
+     * batch becomes an abort marker instead, as does a mirror's filler: after a lone empty batch, kafka-go rewinds and
+     * kafkajs does not advance.
      *
      * @param batch needs only the bytes before the payload
      */
     void addPlaceholder(BatchView batch, boolean followsOthers) {
-        // A mirror's filler has a timestamp. It replaces markers and aborted batches, so it often ends the log.
-        if (followsOthers || (batch.recordCount() == 0 && batch.maxTimestampMs() < 0)) {
+        if (followsOthers || (batch.recordCount() == 0 && !batch.isMirrorFiller())) {
             add(BatchView.at(BatchRewrite.filler(batch, batch.lastOffset()), 0));
             return;
         }

@@ -163,6 +163,13 @@ public final class BatchView {
         return recordCount() == 0 && !isIdempotent() && !isControl();
     }
 
+    /**
+     * True for a mirror's filler, which mostly replaces markers and aborted batches. The cleaner's has no timestamp.
+     */
+    public boolean isMirrorFiller() {
+        return isFiller() && maxTimestampMs() >= 0;
+    }
+
     /** The offset of a transaction marker, or of the last one that a stored filler has replaced; otherwise -1. */
     public long lastMarkerOffset() {
         return isControl() ? baseOffset() : isFiller() ? baseTimestampMs() : -1;

@@ -170,7 +170,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
             leaderEpoch = batch.leaderEpoch();
             if (next.visible()) {
                 scanBatch(batch, from, limit, config, records);
-            } else if (batch.recordCount() > 0) {
+            } else if (batch.recordCount() > 0 || batch.isMirrorFiller()) {
                 hidden += batch.nextOffset() - Math.max(from, batch.baseOffset());
             } else if (batch.lastMarkerOffset() >= from) {
                 hidden++;

@@ -4,6 +4,7 @@ import static io.flotilla.broker.replication.partition.PartitionFixture.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.broker.coordinator.share.ShareLogReader;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.broker.request.api.data.DataPath;
@@ -159,6 +160,16 @@ class MirrorAppendTest {
         configure(true, Map.of("retention.ms", "60000"));
         leader.partition.deleteOldSegments();
         assertThat(leader.settle().log().logStart()).isEqualTo(9);
+    }
+
+    @Test
+    void shareGroupDoesNotCountAFillerAsLostRecords() {
+        await(logs.append(id, EPOCH, filler(0, 5, 1_000)));
+
+        var reader = new ShareLogReader(leader.partition.publisher().current(), true);
+
+        assertThat(reader.scan(1, 10, MetadataImage.EMPTY.shareGroupConfig("g")).hidden())
+                .isEqualTo(4);
     }
 
     private void configure(boolean mirrored, Map<String, String> configs) {
