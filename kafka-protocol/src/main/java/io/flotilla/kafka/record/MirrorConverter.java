@@ -164,9 +164,12 @@ public final class MirrorConverter {
     }
 
     private void copy(ByteBuffer batch, boolean whole) {
-        KafkaBatchValidator.Result result = whole
-                ? ProduceConverter.VALIDATORS.apply(validator -> validator.validateRecords(batch))
-                : KafkaBatchValidator.Rejected.IRREGULAR;
+        KafkaBatchValidator.Result result = KafkaBatchValidator.Rejected.IRREGULAR;
+        if (whole) {
+            result = batch.limit() > DecompressionLimit.SMALL_BYTES_MAX
+                    ? KafkaBatchValidator.Rejected.TOO_LARGE
+                    : ProduceConverter.VALIDATORS.apply(validator -> validator.validateRecords(batch));
+        }
         if (result == KafkaBatchValidator.Rejected.TOO_LARGE) {
             result = DecompressionLimit.run(batchBytesMax, () -> {
                 try (var validator = new KafkaBatchValidator(batchBytesMax)) {
