@@ -107,7 +107,11 @@ final class ImportRules {
 
     static final ArchRule KAFKA_IN_ONE_MODULE = noClasses()
             .that()
-            .resideOutsideOfPackages("io.flotilla.kafka..", "io.flotilla.bench..", "io.flotilla.chaos.workload")
+            .resideOutsideOfPackages(
+                    "io.flotilla.kafka..",
+                    "io.flotilla.bench..",
+                    "io.flotilla.chaos.workload",
+                    "io.flotilla.sim.source")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.apache.kafka..")

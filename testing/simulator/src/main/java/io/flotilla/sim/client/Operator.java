@@ -237,7 +237,7 @@ public final class Operator {
                 .setAlterSecurity(present ? change.addCreateAcls(acl) : change.addDeleteFilters(acl)));
     }
 
-    private void administer(AdministrativeOperation.Builder operation) {
+    public void administer(AdministrativeOperation.Builder operation) {
         submit(Command.newBuilder().setAdminister(operation));
     }
 

@@ -18,7 +18,9 @@ final class DeletedRecords implements Fault {
         return context.image()
                 .topics()
                 .withId(partition.topic())
-                .filter(topic -> context.image().isInternalTopic(topic.name()) || TopicPlan.isOfQueue(topic.name()))
+                .filter(topic -> context.image().isInternalTopic(topic.name())
+                        || TopicPlan.isOfQueue(topic.name())
+                        || topic.isMirrored())
                 .isPresent();
     }
 

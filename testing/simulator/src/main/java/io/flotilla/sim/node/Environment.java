@@ -7,12 +7,13 @@ import io.flotilla.sim.net.Links;
 import io.flotilla.sim.quorum.CommittedHistory;
 import io.flotilla.sim.quorum.MetadataLog;
 import io.flotilla.sim.rpc.Wire;
+import io.flotilla.sim.source.ModelSource;
 import io.flotilla.sim.world.World;
 
 /** The environment that all nodes of a cluster share. */
 public record Environment(World world, Network network, Metadata metadata, NodeSettings settings, Watch watch) {
-    /** The links and connections between hosts. */
-    public record Network(Links links, Wire wire) {}
+    /** The links and connections between hosts, and the cluster that a mirror copies. */
+    public record Network(Links links, Wire wire, ModelSource source) {}
 
     /** The metadata log that the voters share, its committed history, and the feature level that it starts at. */
     public record Metadata(MetadataLog log, CommittedHistory history, int initialLevel) {}

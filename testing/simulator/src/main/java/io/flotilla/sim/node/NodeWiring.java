@@ -26,7 +26,6 @@ import io.flotilla.broker.storage.scrub.LogScrubber;
 import io.flotilla.broker.storage.scrub.ReplicaComparator;
 import io.flotilla.broker.storage.scrub.ScrubScheduler;
 import io.flotilla.broker.storage.segment.LogReaders;
-import io.flotilla.kafka.mirror.source.NetworkSources;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
@@ -276,13 +275,9 @@ public final class NodeWiring {
                 // Small, so that slabs are reused at once and a use after release corrupts records.
                 new MessagePool(8 << 10, 2),
                 /* fetched= */ new MessagePool(8 << 10, 2),
-                new NetworkSources(
-                        servers -> {
-                            throw new IllegalStateException("the simulator has no network");
-                        },
-                        gateway),
+                env.network().source().portOf(process),
                 /* mirrorLoop= */ gateway,
-                /* mirrorConverters= */ gateway,
+                /* mirrorConverters= */ task -> process.at(node.delays().syncNanos(), task),
                 /* mirrorTasks= */ task -> {}, // they block, so they are not simulated
                 sender -> new ObservedRequestSender(sender, this::onFollowerRequest),
                 listener -> new ObservedPartitionListener(listener, this::dropped));

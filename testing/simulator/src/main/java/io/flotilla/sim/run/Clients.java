@@ -8,6 +8,7 @@ import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.kv.SimulatedKv;
+import io.flotilla.sim.mirror.SimulatedMirror;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ final class Clients {
     private final Optional<Transactions> transactions;
     private final Optional<Queues> queues;
     private final Optional<SimulatedKv> kv;
+    private final Optional<SimulatedMirror> mirror;
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
@@ -40,20 +42,26 @@ final class Clients {
             Optional<GatewayClients> gateway,
             Optional<Transactions> transactions,
             Optional<Queues> queues,
-            Optional<SimulatedKv> kv) {
+            Optional<SimulatedKv> kv,
+            Optional<SimulatedMirror> mirror) {
+        this.mirror = mirror;
         this.kv = kv;
         this.queues = queues;
         this.transactions = transactions;
         this.gateway = gateway;
         this.groups = groups;
         this.context = context;
-        int count = gateway.isPresent() || transactions.isPresent() || queues.isPresent() || kv.isPresent()
+        int count = gateway.isPresent()
+                        || transactions.isPresent()
+                        || queues.isPresent()
+                        || kv.isPresent()
+                        || mirror.isPresent()
                 ? 1
                 : 1 + random.nextInt(WRITERS_MAX);
         for (int i = 0; i < count; i++) {
             writers.add(new SimulatedProducer(context, nextHost()));
         }
-        if (queues.isPresent() || kv.isPresent()) {
+        if (queues.isPresent() || kv.isPresent() || mirror.isPresent()) {
             writers.forEach(SimulatedProducer::slowDown);
         }
         reads(context);
@@ -75,7 +83,8 @@ final class Clients {
                         gateway.stream().flatMapToInt(GatewayClients::hosts),
                         transactions.stream().flatMapToInt(Transactions::hosts),
                         queues.stream().flatMapToInt(Queues::hosts),
-                        kv.stream().flatMapToInt(SimulatedKv::hosts))
+                        kv.stream().flatMapToInt(SimulatedKv::hosts),
+                        mirror.stream().flatMapToInt(SimulatedMirror::hosts))
                 .flatMapToInt(some -> some)
                 .toArray();
     }
@@ -98,6 +107,10 @@ final class Clients {
 
     Optional<SimulatedKv> kv() {
         return kv;
+    }
+
+    Optional<SimulatedMirror> mirror() {
+        return mirror;
     }
 
     /** The partitions that the clients use. */

@@ -13,6 +13,7 @@ import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.invariant.Liveness;
 import io.flotilla.sim.kv.SimulatedKv;
+import io.flotilla.sim.mirror.SimulatedMirror;
 import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
@@ -86,6 +87,7 @@ final class Convergence {
             Straggler.drawn(cluster, cluster.env().world().random("straggler")).ifPresent(this::await);
         }
         clients.transactions().ifPresent(this::await);
+        clients.mirror().ifPresent(this::await);
         clients.writeFinalRecords(names(liveness.expected(cluster)));
         await("Acknowledged", FINAL_RECORDS_NANOS_MAX, clients::unacknowledged);
         clients.queues().ifPresent(this::await);
@@ -145,6 +147,19 @@ final class Convergence {
         passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
         await("KvLeaseEnds", SERVICE_NANOS_MAX, () -> kv.unexpired().filter(missing -> isAvailable()));
         kv.checkHistory(isAvailable());
+    }
+
+    /** The mirror must catch up with its idle source, and its topic must accept writes after the promotion. */
+    private void await(SimulatedMirror mirror) {
+        mirror.stopSource();
+        await("MirrorCatchesUp", SERVICE_NANOS_MAX, () -> mirror.uncopied(liveness.expected(cluster)));
+        mirror.promote();
+        await(
+                "Liveness",
+                SERVICE_NANOS_MAX,
+                () -> mirror.isPromoted() ? Optional.empty() : Optional.of("the topic is not promoted"));
+        passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
+        await("Acknowledged", FINAL_RECORDS_NANOS_MAX, mirror.writeFinalRecords(liveness.expected(cluster)));
     }
 
     private boolean isAvailable() {

@@ -21,11 +21,14 @@ import io.flotilla.sim.invariant.Predicate;
 import io.flotilla.sim.invariant.Predicates;
 import io.flotilla.sim.invariant.PublishedOnce;
 import io.flotilla.sim.kv.SimulatedKv;
+import io.flotilla.sim.mirror.MirrorPrefix;
+import io.flotilla.sim.mirror.SimulatedMirror;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
 import io.flotilla.sim.queue.QueueChecker;
 import io.flotilla.sim.queue.Queues;
+import io.flotilla.sim.source.ModelSource;
 import io.flotilla.sim.transaction.TransactionChecker;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.upgrade.LevelEnforced;
@@ -123,7 +126,7 @@ public final class Simulation {
         listen();
         List<TopicPlan> plans = workload.topics(random, settings.nodes().size());
         plans.forEach(operator::want);
-        this.topics = plans.size() + workload.internalTopics() + (workload.jobs() ? 2 : workload.queues() ? 1 : 0);
+        this.topics = plans.size() + workload.otherTopics();
         List<PartitionName> names =
                 plans.stream().flatMap(plan -> plan.names().stream()).toList();
         List<Endpoint> bootstrap =
@@ -145,7 +148,8 @@ public final class Simulation {
                 gateway,
                 transactionChecker.map(each -> new Transactions(context, each, !workload.queues())),
                 workload.queues() ? Optional.of(queues(context)) : Optional.empty(),
-                workload.kv() ? Optional.of(new SimulatedKv(context, cluster)) : Optional.empty());
+                workload.kv() ? Optional.of(new SimulatedKv(context, cluster)) : Optional.empty(),
+                workload.mirror() ? Optional.of(mirror(context)) : Optional.empty());
         clients.kv().ifPresent(kv -> predicates.add(0, kv));
         this.staleCoordinator = groupChecker
                 .filter(each -> workload.stale())
@@ -171,6 +175,12 @@ public final class Simulation {
         PublishedOnce published = new PublishedOnce();
         predicates.add(published);
         return new GatewayClients(context, stableTopics, published);
+    }
+
+    private SimulatedMirror mirror(ClientContext context) {
+        ModelSource source = cluster.env().network().source();
+        predicates.add(new MirrorPrefix(source));
+        return new SimulatedMirror(context, cluster, source, operator);
     }
 
     private void checkLevels(int initialLevel) {
@@ -272,6 +282,7 @@ public final class Simulation {
         clients.transactions().ifPresent(transactions -> transactions.count(counts::set));
         clients.queues().ifPresent(queues -> queues.count(counts::set));
         clients.kv().ifPresent(kv -> kv.count(counts::set));
+        clients.mirror().ifPresent(mirror -> mirror.count(counts::set));
         counts.set("partitions given up", cluster.budget().suspensions());
         return new Outcome(
                 seed,

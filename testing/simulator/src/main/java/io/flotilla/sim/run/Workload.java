@@ -23,6 +23,7 @@ import java.util.Random;
  * @param queues whether it has share groups
  * @param jobs whether its share group is that of a queue
  * @param kv whether it has clients of the key-value store
+ * @param mirror whether it mirrors a topic of another cluster
  * @param internalPartitions of each internal topic
  */
 public record Workload(
@@ -34,6 +35,7 @@ public record Workload(
         boolean queues,
         boolean jobs,
         boolean kv,
+        boolean mirror,
         int internalPartitions) {
     /** The million seeds from this one have share groups on ordinary topics, and no other seed has. */
     private static final long FIRST_QUEUE_SEED = 1_000_000;
@@ -43,6 +45,9 @@ public record Workload(
 
     /** The same for a queue that is administered through QueuesService. */
     private static final long FIRST_JOBS_SEED = 3_000_000;
+
+    /** The same for a mirror. */
+    private static final long FIRST_MIRROR_SEED = 4_000_000;
 
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
@@ -60,11 +65,14 @@ public record Workload(
                     true,
                     false,
                     false,
+                    false,
                     1 + groups.nextInt(2));
         } else if (world.seed() / FIRST_QUEUE_SEED == 2) {
-            return new Workload(false, false, false, false, false, false, false, true, 1);
+            return new Workload(false, false, false, false, false, false, false, true, false, 1);
+        } else if (world.seed() / FIRST_QUEUE_SEED == 4) {
+            return new Workload(false, false, false, false, false, false, false, false, true, 1);
         } else if (world.seed() / FIRST_QUEUE_SEED == 3) {
-            return new Workload(false, false, false, false, false, true, true, false, 1 + groups.nextInt(2));
+            return new Workload(false, false, false, false, false, true, true, false, false, 1 + groups.nextInt(2));
         }
         boolean grouped = groups.nextBoolean();
         boolean compacted = !grouped && world.random("compacted").nextInt(COMPACTED_ONE_IN) == 0;
@@ -74,7 +82,7 @@ public record Workload(
         boolean transactional = !grouped && !stale && !stubs && transactions.nextInt(5) > 0;
         compacted |= transactional && transactions.nextInt(COMPACTED_ONE_IN) == 0;
         return new Workload(
-                grouped, compacted, stale, stubs, transactional, false, false, false, 1 + groups.nextInt(2));
+                grouped, compacted, stale, stubs, transactional, false, false, false, false, 1 + groups.nextInt(2));
     }
 
     public static Workload of(long seed) {
@@ -96,9 +104,14 @@ public record Workload(
         return FIRST_JOBS_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
     }
 
+    /** As {@link #withQueues}, for {@code --mirror}. */
+    public static long withMirror(long seed) {
+        return FIRST_MIRROR_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
+    }
+
     /** Whether many small batches make each check expensive, so that the run is shorter and its producer slower. */
     boolean isDense() {
-        return queues || kv;
+        return queues || kv || mirror;
     }
 
     Swarm.Focus focus() {
@@ -118,13 +131,18 @@ public record Workload(
         return compacted && transactional ? cleaning.withSmallestSegments() : cleaning;
     }
 
+    /** The topics that the run creates besides those of {@link #topics}. */
+    int otherTopics() {
+        return internalTopics() + (jobs ? 2 : queues || mirror ? 1 : 0);
+    }
+
     int internalTopics() {
         return transactional || kv ? 2 : grouped || stale || queues ? 1 : 0;
     }
 
     /** Draws the topics. Transactions get at least two partitions. */
     List<TopicPlan> topics(Random random, int nodes) {
-        if (jobs) {
+        if (jobs || mirror) {
             return List.of(new TopicPlan("topic0", 1, 3, 2, Durability.SYNCED));
         }
         List<TopicPlan> drawn = TopicPlan.drawn(random, nodes);

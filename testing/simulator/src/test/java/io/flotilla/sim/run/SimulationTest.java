@@ -115,6 +115,16 @@ class SimulationTest {
     }
 
     @Test
+    void aMirrorCopiesItsSourceAndIsDeterministic() {
+        Outcome outcome = run(Workload.withMirror(2));
+
+        assertThat(outcome.failure()).isEmpty();
+        assertThat(outcome.counts().get("mirror: batches copied")).isPositive();
+        assertThat(outcome.counts().get("mirror: local writes failed")).isPositive();
+        assertThat(run(Workload.withMirror(2))).isEqualTo(outcome);
+    }
+
+    @Test
     void theKeyValueStoreIsLinearizableAndDeterministic() {
         Outcome outcome = run(Workload.withKv(2));
 

@@ -1,0 +1,128 @@
+package io.flotilla.sim.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.broker.request.security.DeadLetterPolicy;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.sim.mirror.MirrorOperator;
+import io.flotilla.sim.node.Node;
+import io.flotilla.sim.source.ModelSource;
+import io.flotilla.sim.source.SourceLog;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A mirror of the model source on three simulated nodes, without faults. */
+class MirrorScenariosTest {
+    private static final PartitionId PARTITION = new PartitionId(MirrorOperator.TOPIC_ID, 0);
+
+    private final QueueFixture nodes = new QueueFixture();
+    private final MirrorOperator operator = new MirrorOperator(nodes.operator);
+    private final SourceLog source =
+            nodes.cluster.env().network().source().partitions().get(0);
+
+    @Test
+    void everyReplicaStartsAtTheSourcesLogStartEvenIfTheLeaderDiesOnTheWay() {
+        long start = 100_000_000_000L;
+        source.append(1, start, false);
+        source.deleteBelow(start);
+        create();
+        nodes.runUntil(Duration.ofMinutes(1), () -> logs().anyMatch(log -> log.logEnd() > start / 2));
+        Node leader = (Node) nodes.cluster.node(topic().partitions().get(0).leader());
+
+        leader.powerOff();
+        nodes.run(Duration.ofSeconds(15));
+        leader.powerOn();
+        leader.start();
+
+        awaitCopy();
+        assertThat(logs()).allMatch(log -> log.logStart() == start);
+        assertThat(receiveAll()).containsExactly(start);
+    }
+
+    @Test
+    void shareGroupSkipsFillersOfAnySize() {
+        source.append(2, 0, true);
+        source.endTransaction(false);
+        source.append(1, 0, true);
+        source.endTransaction(true);
+        source.append(1, 5_000_000_000L, false);
+        create();
+
+        awaitCopy();
+
+        assertThat(receiveAll()).containsExactly(3L, 5_000_000_005L);
+    }
+
+    @Test
+    void sourceThatRewritesCopiedOffsetsStopsThePartition() {
+        source.append(2, 0, false);
+        source.append(2, 0, false);
+        create();
+        awaitCopy();
+
+        source.truncate(2);
+        source.append(5, 0, false);
+        nodes.run(Duration.ofSeconds(15));
+
+        assertThat(topic().mirror().orElseThrow().stopped()).containsKey(0);
+        assertThat(logs().map(PartitionLog::logEnd)).containsExactly(4L, 4L, 4L);
+    }
+
+    @Test
+    void deadLetterWaitsForThePromotionOfItsTopic() {
+        create();
+        nodes.create();
+        nodes.configureGroup(QueueFixture.QUEUE, "errors.deadletterqueue.topic.name", ModelSource.TOPIC);
+        nodes.publish(QueueFixture.job("a"));
+        assertThat(nodes.work(AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT)).containsExactly("a");
+        nodes.run(Duration.ofSeconds(3));
+        assertThat(new DeadLetterPolicy(Authorizer.DISABLED, nodes.cluster.image(), QueueFixture.QUEUE)
+                        .problem(List.of(QueueFixture.QUEUE))
+                        .orElseThrow())
+                .contains("mirror 'old'");
+        assertThat(logs().map(PartitionLog::logEnd)).containsOnly(0L);
+
+        operator.forcePromotion();
+        nodes.run(Duration.ofSeconds(1));
+        nodes.configureTopic(ModelSource.TOPIC, "errors.deadletterqueue.group.enable", "true");
+        nodes.run(Duration.ofSeconds(5));
+
+        assertThat(logs().map(PartitionLog::logEnd)).containsOnly(1L);
+    }
+
+    private void create() {
+        operator.create();
+        nodes.run(Duration.ofSeconds(1));
+        operator.createTopic(1);
+    }
+
+    private void awaitCopy() {
+        nodes.runUntil(
+                Duration.ofMinutes(2),
+                () -> logs().filter(log -> log.highWatermark() == source.end()).count() == 3);
+        assertThat(logs().map(PartitionLog::highWatermark)).hasSize(3).containsOnly(source.end());
+    }
+
+    private List<Long> receiveAll() {
+        nodes.configureGroup("readers", "share.auto.offset.reset", "earliest");
+        return Stream.generate(() -> nodes.receive("readers", ModelSource.TOPIC))
+                .limit(2)
+                .flatMap(List::stream)
+                .map(received -> received.getRecord().getOffset())
+                .toList();
+    }
+
+    private TopicImage topic() {
+        return nodes.topic(ModelSource.TOPIC).orElseThrow();
+    }
+
+    private Stream<PartitionLog> logs() {
+        return nodes.cluster.replicas(PARTITION).stream().flatMap(replica -> replica.log().stream());
+    }
+}
