@@ -14,6 +14,7 @@
 #        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
 #        bench.sh distance [ROW...] [--round-trip-ms MS]
 #        bench.sh backlog [--kafka-client] [--nice-consumers] [--backlog-mib N] [--warm-up S] [--base-port PORT]
+#        bench.sh mirror [--records N] [--base-port PORT]
 #        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
 #        bench.sh queue-latency [--delayed N] [--blocked N] [--nodes N] [--warm-up S] [--duration S]
@@ -44,6 +45,8 @@
 #   backlog           measure a quiet topic's write latency, alone and while 16 consumers read a backlog (default
 #                     2048 MiB) from its leader. Needs root, for a loop device whose reads a cgroup limits to 125 MiB/s.
 #                     --nice-consumers gives the consumers the lowest CPU priority, as if they ran on other hosts
+#   mirror            copy a zstd backlog (default 8000000 records) from Kafka with a mirror and with MirrorMaker 2,
+#                     compare their rates and total CPU, and time the promotion
 #   queues            measure and print the queue table, as "table" does (default FILE: bench/target/queues.jsonl).
 #                     PART is flotilla, flotilla-kafka-client, kafka, rabbitmq or heap (default: all). micromamba
 #                     installs RabbitMQ in bench/target/rabbitmq; without it, RabbitMQ is skipped. Defaults: 3 rounds
@@ -241,6 +244,6 @@ case $1 in
     heap=(-Xms1g -Xmx1g -XX:+AlwaysPreTouch) # this JVM runs the clients
     bench "$@" --delay-script "$FLOTILLA_ROOT/chaos-tests/src/main/resources/delay-packets.py" "${paths[@]}" ;;
   kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
-  failover | gateway | machine | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
+  failover | gateway | machine | mirror | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;
 esac

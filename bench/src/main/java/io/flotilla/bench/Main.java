@@ -11,6 +11,7 @@ import io.flotilla.bench.workload.GatewayCommand;
 import io.flotilla.bench.workload.KvBenchCommand;
 import io.flotilla.bench.workload.ListCommand;
 import io.flotilla.bench.workload.MachineCommand;
+import io.flotilla.bench.workload.MirrorCommand;
 import io.flotilla.bench.workload.QueueLatencyCommand;
 import io.flotilla.bench.workload.QueuesCommand;
 import io.flotilla.bench.workload.RunCommand;
@@ -36,6 +37,7 @@ import picocli.CommandLine.ParameterException;
             GatewayCommand.class,
             DistanceCommand.class,
             BacklogCommand.class,
+            MirrorCommand.class,
             QueuesCommand.class,
             QueueLatencyCommand.class,
             KvBenchCommand.class,

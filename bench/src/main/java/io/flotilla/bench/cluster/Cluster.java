@@ -309,6 +309,14 @@ public final class Cluster implements AutoCloseable {
         return drive(client, Security.CLIENT, command, topic, more);
     }
 
+    /** Starts a program from Kafka's jars, which the caller stops. */
+    public Process runKafkaClass(String mainClass, Path config) throws IOException {
+        return new ProcessBuilder(KafkaNodes.command(home, mainClass, config))
+                .redirectErrorStream(true)
+                .redirectOutput(folder.resolve("program.log").toFile())
+                .start();
+    }
+
     /** Starts a driver that takes none of the common options. */
     public Driver launch(String... arguments) throws IOException {
         return Driver.start(

@@ -73,13 +73,17 @@ public final class KafkaNodes implements Nodes {
 
     @Override
     public List<String> command(Path folder) {
+        return command(home, "kafka.Kafka", folder.resolve("server.properties"));
+    }
+
+    static List<String> command(Home home, String mainClass, Path config) {
         return home.jvm(
                 "-Djava.awt.headless=true",
                 "-Dlog4j2.configurationFile=" + home.kafka().resolve("log4j2.properties"),
                 "-cp",
                 Home.jars(home.kafka().resolve("lib")),
-                "kafka.Kafka",
-                folder.resolve("server.properties").toString());
+                mainClass,
+                config.toString());
     }
 
     @Override
