@@ -64,10 +64,10 @@ final class LeaderFinder {
         connection.send(new MetadataRequest.Builder(names, false), response -> {
             response.memory().release();
             var metadata = (MetadataResponse) response.body();
-if (!metadata.hasReliableLeaderEpochs()) { // before Kafka 2.4, a reassignment leaves them stale
-metadata.data().topics().forEach(topic -> topic.partitions().forEach(one -> one.setLeaderEpoch(-1)));
-}
-onMetadata(metadata.data(), asked);
+            if (!metadata.hasReliableLeaderEpochs()) { // before Kafka 2.4, a reassignment leaves them stale
+                metadata.data().topics().forEach(topic -> topic.partitions().forEach(one -> one.setLeaderEpoch(-1)));
+            }
+            onMetadata(metadata.data(), asked);
             fail(asked, "source " + broker + " did not describe the topic");
         });
     }

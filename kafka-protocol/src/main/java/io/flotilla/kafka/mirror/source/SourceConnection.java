@@ -107,7 +107,7 @@ final class SourceConnection implements Sources.Connection {
             return "its response is not in Kafka's protocol; check the address";
         }
         return ready
-                ? "the connection was closed or timed out; check that the broker runs, and whether it requires SASL"
+                ? "the connection was closed or timed out; check that it runs, and whether it requires TLS or SASL"
                 : "cannot connect; check the address, that the broker runs, and whether it requires TLS";
     }
 

@@ -45,11 +45,16 @@ class MirrorFetchTest {
     @RegisterExtension
     static final InProcessCluster TARGET = InProcessCluster.ofNodes(1);
 
+    private Admin source = new Admin(SOURCE.config(Map.of()));
+    private final Admin target = new Admin(TARGET.config(Map.of()));
     private String mirror = "";
 
     @AfterEach
     void deleteMirror() {
-        TARGET.admin().mirrors().deleteMirror(mirror, true);
+        source.close();
+        try (target) {
+            target.mirrors().deleteMirror(mirror, true);
+        }
     }
 
     @Test
@@ -65,7 +70,7 @@ class MirrorFetchTest {
         write("lost-rewritten", 10);
         start("lost");
         Map<String, Long> ends = new TreeMap<>();
-        topics.forEach(topic -> ends.put(topic, offset(SOURCE, topic, OffsetSpec.latest())));
+        topics.forEach(topic -> ends.put(topic, offset(source, topic, OffsetSpec.latest())));
         ends.forEach(this::awaitCopied);
 
         pause(topics);
@@ -73,8 +78,10 @@ class MirrorFetchTest {
         Files.move(SOURCE.data(1), SOURCE.folder().resolve("discarded"));
         Files.move(backup, SOURCE.data(1));
         SOURCE.startInOrder(1);
+        source.close(); // it would ignore the older leader epochs
+        source = new Admin(SOURCE.config(Map.of()));
         write("lost-rewritten", 15);
-        SOURCE.admin().deleteTopics(List.of("lost-again", "lost-deleted"));
+        source.deleteTopics(List.of("lost-again", "lost-deleted"));
         create("lost-again", Map.of());
         write("lost-expired", 10);
         deleteBefore("lost-expired", 15);
@@ -90,8 +97,8 @@ class MirrorFetchTest {
         awaitCopied("lost-not", 15);
         ends.put("lost-not", 15L);
         ends.forEach((topic, end) -> {
-            assertThat(offset(TARGET, topic, OffsetSpec.earliest())).as(topic).isZero();
-            assertThat(offset(TARGET, topic, OffsetSpec.latest())).as(topic).isEqualTo(end);
+            assertThat(offset(target, topic, OffsetSpec.earliest())).as(topic).isZero();
+            assertThat(offset(target, topic, OffsetSpec.latest())).as(topic).isEqualTo(end);
         });
     }
 
@@ -106,12 +113,12 @@ class MirrorFetchTest {
             assertThat(await("outage", MIRROR_STATE_RETRYING)).contains("source");
             awaitMetric("failing_partitions", 1);
             awaitMetric("tombstone_risk_partitions", 1);
-Map<String, String> other = SOURCE.layout().properties(1, SOURCE.home(2), false);
-other.put("cluster.id", "other");
-try (var sameAddress = InProcessCluster.newNode(other)) {
-sameAddress.start();
-await("outage", partition -> partition.getError().contains("belongs to cluster other"));
-}
+            Map<String, String> other = SOURCE.layout().properties(1, SOURCE.home(2), false);
+            other.put("cluster.id", "other");
+            try (var sameAddress = InProcessCluster.newNode(other)) {
+                sameAddress.start();
+                await("outage", partition -> partition.getError().contains("belongs to cluster other"));
+            }
         } finally {
             SOURCE.startInOrder(1);
         }
@@ -153,8 +160,7 @@ await("outage", partition -> partition.getError().contains("belongs to cluster o
         create("slow", Map.of());
         write("slow", 10);
         mirror = "slow";
-        TARGET.admin()
-                .mirrors()
+        target.mirrors()
                 .createMirror(mirror, settings().setThrottleBytesPerSecond(1).build());
         Await.until("a batch is fetched", TIMEOUT, () -> metric("fetched_bytes_total") > 0);
         double firstBatch = metric("fetched_bytes_total");
@@ -169,7 +175,7 @@ await("outage", partition -> partition.getError().contains("belongs to cluster o
 
     private void start(String name) {
         mirror = name;
-        TARGET.admin().mirrors().createMirror(name, settings().build());
+        target.mirrors().createMirror(name, settings().build());
     }
 
     private MirrorSettings.Builder settings() {
@@ -179,7 +185,7 @@ await("outage", partition -> partition.getError().contains("belongs to cluster o
     }
 
     private void alter(MirrorSettings.Builder changes) {
-        TARGET.admin().mirrors().alterMirror(mirror, changes.build());
+        target.mirrors().alterMirror(mirror, changes.build());
     }
 
     private void pause(List<String> topics) {
@@ -196,7 +202,7 @@ await("outage", partition -> partition.getError().contains("belongs to cluster o
         List<MirrorPartition> seen = new ArrayList<>();
         Await.untilNoneMissing(TIMEOUT, () -> {
             seen.clear();
-            TARGET.admin().mirrors().describeMirrors(mirror, List.of(topic)).get(0).getTopicsList().stream()
+            target.mirrors().describeMirrors(mirror, List.of(topic)).get(0).getTopicsList().stream()
                     .filter(described -> described.getName().equals(topic))
                     .forEach(described -> seen.addAll(described.getPartitionsList()));
             return seen.stream().anyMatch(condition) ? "" : topic + " is " + seen;
@@ -212,9 +218,9 @@ await("outage", partition -> partition.getError().contains("belongs to cluster o
                         && partition.getSourceEndOffset() == end);
     }
 
-    private static void awaitStart(String topic, long start) {
+    private void awaitStart(String topic, long start) {
         Await.until(
-                topic + " starts at " + start, TIMEOUT, () -> offset(TARGET, topic, OffsetSpec.earliest()) == start);
+                topic + " starts at " + start, TIMEOUT, () -> offset(target, topic, OffsetSpec.earliest()) == start);
     }
 
     private void awaitMetric(String name, int value) {
@@ -228,8 +234,9 @@ await("outage", partition -> partition.getError().contains("belongs to cluster o
     }
 
     /** With ten records. */
-    private static void create(String topic, Map<String, String> configs) {
-        SOURCE.createTopic(new NewTopic(topic, 1, 1).withConfigs(configs));
+    private void create(String topic, Map<String, String> configs) {
+        assertThat(source.createTopics(List.of(new NewTopic(topic, 1, 1).withConfigs(configs))))
+                .allMatch(result -> result.error().isEmpty());
         write(topic, 10);
     }
 
@@ -243,16 +250,14 @@ await("outage", partition -> partition.getError().contains("belongs to cluster o
         }
     }
 
-    private static void deleteBefore(String topic, long offset) {
-        SOURCE.admin().deleteRecords(Map.of(new TopicPartition(topic, 0), offset));
-        assertThat(offset(SOURCE, topic, OffsetSpec.earliest())).isEqualTo(offset);
+    private void deleteBefore(String topic, long offset) {
+        source.deleteRecords(Map.of(new TopicPartition(topic, 0), offset));
+        assertThat(offset(source, topic, OffsetSpec.earliest())).isEqualTo(offset);
     }
 
-    private static long offset(InProcessCluster cluster, String topic, OffsetSpec spec) {
-        try (var admin = new Admin(cluster.config(Map.of()))) {
-            return Iterables.getOnlyElement(admin.listOffsets(Map.of(new TopicPartition(topic, 0), spec))
-                    .values());
-        }
+    private static long offset(Admin admin, String topic, OffsetSpec spec) {
+        return Iterables.getOnlyElement(
+                admin.listOffsets(Map.of(new TopicPartition(topic, 0), spec)).values());
     }
 
     private static void copy(Path from, Path to) throws IOException {

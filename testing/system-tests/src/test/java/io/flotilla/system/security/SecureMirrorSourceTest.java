@@ -76,8 +76,9 @@ class SecureMirrorSourceTest {
                 var target = InProcessCluster.ofNodes(1, Map.of("mirror.credentials.dir", folder.toString()))
                         .start();
                 var admin = new Admin(target.config(Map.of()));
+                var sourceAdmin = new Admin(source.config(Map.of()));
                 var producer = new Producer(source.config(Map.of()))) {
-            source.admin().security().setPassword("mirror", SECRET + 1, 4096);
+            sourceAdmin.security().setPassword("mirror", SECRET + 1, 4096);
             source.createTopic(new NewTopic("orders", 1, 1));
             producer.send(ProducerRecord.of("orders", null, "first")).join();
 
@@ -85,14 +86,14 @@ class SecureMirrorSourceTest {
             write(Map.of("bootstrap.servers", address, "security.protocol", "SSL"));
             assertRejected(admin, "the TLS handshake failed", "trust store");
             write(client.config(address));
-            assertRejected(admin, "requires SASL");
+            assertRejected(admin, "requires TLS or SASL");
             write(client.config(address, "SCRAM-SHA-256", "mirror", SECRET + "wrong"));
             assertRejected(admin, "the login was rejected", "old.properties");
             write(client.config(address, "SCRAM-SHA-256", "mirror", SECRET + 1));
             create(admin);
             await(admin, partition -> partition.getEndOffset() == 1);
 
-            source.admin().security().setPassword("mirror", SECRET + 2, 4096);
+            sourceAdmin.security().setPassword("mirror", SECRET + 2, 4096);
             source.stop(1);
             source.startInOrder(1);
             await(admin, partition -> partition.getError().contains("the login was rejected"));
