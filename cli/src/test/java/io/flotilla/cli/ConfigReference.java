@@ -19,9 +19,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Generates docs/reference/configuration.md. The switches are exhaustive, so a new key does not compile undocumented.
- */
+/** Generates docs/reference/configuration.md. It fails for a key that has no description. */
 final class ConfigReference {
     private static final String PAGE = """
             # Configuration reference
@@ -45,6 +43,9 @@ final class ConfigReference {
             | Key | Default | Set for | Description |
             |---|---|---|---|
             %s
+            These server keys can also be set for one broker or all:
+            %s.
+
             ## Topic keys
 
             | Key | Default | Valid values | Server key for the default | Description |
@@ -72,7 +73,13 @@ final class ConfigReference {
     static String render() {
         return PAGE.formatted(
                 rows(Stream.of(ServerKey.values()).map(ConfigReference::serverRow)),
-                rows(Stream.of(BrokerConfigKey.values()).map(ConfigReference::brokerRow)),
+                rows(Stream.of(BrokerConfigKey.values())
+                        .filter(key -> !key.overridesServerKey())
+                        .map(ConfigReference::brokerRow)),
+                Stream.of(BrokerConfigKey.values())
+                        .filter(BrokerConfigKey::overridesServerKey)
+                        .map(key -> code(key.key()))
+                        .collect(Collectors.joining(",\n")),
                 rows(Stream.of(TopicConfigKey.values()).map(ConfigReference::topicRow)),
                 rows(Stream.of(GroupConfigKey.values()).map(ConfigReference::groupRow)),
                 rows(clientRows()));
@@ -86,7 +93,9 @@ final class ConfigReference {
     private static List<String> brokerRow(BrokerConfigKey key) {
         boolean perBrokerOnly =
                 BrokerConfigKey.validateKey(BrokerConfigsImage.ALL, key.key()).isPresent();
-        String scope = key.isClusterWide() ? "all brokers" : perBrokerOnly ? "one broker" : "one or all";
+        String scope = BrokerConfigKey.validateKey(0, key.key()).isPresent()
+                ? "all brokers"
+                : perBrokerOnly ? "one broker" : "one or all";
         String description = switch (key) {
             case CORDONED_LOG_DIRS -> "`*` keeps new replicas off the broker";
             case SAVED_THROTTLED_RATE -> "set by `flotilla brokers --throttle`, to restore the earlier rate";
@@ -104,6 +113,7 @@ final class ConfigReference {
                 "see [automatic balancing](../operate/scaling.md#automatic-balancing)";
             case MAX_PARTITIONS -> "partitions in the cluster";
             case MAX_BROKER_PARTITIONS -> "replicas per broker; checked when partitions are created, added or moved";
+            default -> throw new IllegalArgumentException(key + " has no description");
         };
         return List.of(code(key.key()), code(key.defaultValue()), scope, description);
     }
@@ -132,7 +142,9 @@ final class ConfigReference {
             case UNCLEAN_LEADER_ELECTION_ENABLE ->
                 new TopicDoc(ServerKey.UNCLEAN_LEADER_ELECTION_ENABLE, "elect an incomplete replica as a last resort");
             case MESSAGE_TIMESTAMP_TYPE ->
-                new TopicDoc("", "whether records carry the producer's or the leader's time");
+                new TopicDoc(
+                        ServerKey.LOG_MESSAGE_TIMESTAMP_TYPE,
+                        "whether records carry the producer's or the leader's time");
             case SEGMENT_BYTES ->
                 new TopicDoc(LOG_SEGMENT_BYTES, "a segment rolls before it exceeds this size, or 1 GiB");
             case SEGMENT_MS -> new TopicDoc(ServerKey.LOG_ROLL_MS, "a segment rolls before its records span more time");

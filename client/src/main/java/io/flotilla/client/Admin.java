@@ -8,6 +8,7 @@ import io.flotilla.client.internal.loop.ClientLoop;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -38,9 +39,11 @@ import io.flotilla.proto.v1.TopicToDelete;
 import io.flotilla.proto.v1.UnregisterBrokerRequest;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -215,12 +218,38 @@ public final class Admin implements AutoCloseable {
 
     private List<OperationResult<ConfigResource>> alterConfigs(
             Map<ConfigResource, ? extends Collection<ConfigChange>> changes, boolean validateOnly) {
+        Map<ConfigResource, Collection<ConfigChange>> stored = new TreeMap<>(changes);
+        List<ConfigResource> loggers = stored.keySet().stream()
+                .filter(resource -> resource.type() == ConfigResource.Type.BROKER_LOGGER)
+                .toList();
+        loggers.forEach(stored::remove);
+        List<OperationResult<ConfigResource>> results = new ArrayList<>();
+        if (loggers.isEmpty() || !stored.isEmpty()) {
+            results.addAll(alterConfigs(stored, validateOnly, Optional.empty()));
+        }
+        for (ConfigResource logger : loggers) {
+            results.addAll(alterConfigs(
+                    Map.of(logger, Objects.requireNonNull(changes.get(logger))), validateOnly, brokerOf(logger)));
+        }
+        return List.copyOf(results);
+    }
+
+    /** Empty if every broker can describe the resource. */
+    private Optional<Endpoint> brokerOf(ConfigResource resource) {
+        return resource.type() == ConfigResource.Type.BROKER_LOGGER
+                        || (resource.type() == ConfigResource.Type.BROKER
+                                && !resource.name().isEmpty())
+                ? Optional.of(AdminMessages.endpoint(describeCluster(), resource.name()))
+                : Optional.empty();
+    }
+
+    private List<OperationResult<ConfigResource>> alterConfigs(
+            Map<ConfigResource, Collection<ConfigChange>> changes, boolean validateOnly, Optional<Endpoint> broker) {
         AlterConfigsRequest.Builder request =
                 AlterConfigsRequest.newBuilder().setValidateOnly(validateOnly).setRequestId(requestId());
-        new TreeMap<>(changes)
-                .forEach((resource, resourceChanges) ->
-                        request.addAlterations(OperationMessages.message(resource, resourceChanges)));
-        AlterConfigsResponse response = calls.call(AdminServiceGrpc.getAlterConfigsMethod(), request.build());
+        changes.forEach((resource, resourceChanges) ->
+                request.addAlterations(OperationMessages.message(resource, resourceChanges)));
+        AlterConfigsResponse response = calls.call(AdminServiceGrpc.getAlterConfigsMethod(), request.build(), broker);
         observeRevision(response.getRevision());
         return response.getResultsList().stream().map(OperationMessages::result).toList();
     }
@@ -236,14 +265,8 @@ public final class Admin implements AutoCloseable {
                 .addResources(OperationMessages.message(resource))
                 .setMinRevision(revision.get())
                 .build();
-        boolean ofBroker = resource.type() == ConfigResource.Type.BROKER
-                && !resource.name().isEmpty();
-        DescribeConfigsResult result = (ofBroker
-                        ? calls.call(
-                                AdminServiceGrpc.getDescribeConfigsMethod(),
-                                request,
-                                Optional.of(AdminMessages.endpoint(describeCluster(), resource.name())))
-                        : calls.call(AdminServiceGrpc.getDescribeConfigsMethod(), request))
+        DescribeConfigsResult result = calls.call(
+                        AdminServiceGrpc.getDescribeConfigsMethod(), request, brokerOf(resource))
                 .getResults(0);
         if (result.hasError()) {
             throw Errors.ofMessage(result.getError()).exception();

@@ -16,6 +16,8 @@ public record ConfigEntry(String key, String value, Source source, boolean readO
         STATIC_BROKER_CONFIG,
         DEFAULT_CONFIG,
         /** A source reported by a newer broker that this client does not recognize. */
-        UNKNOWN
+        UNKNOWN,
+        /** The only source of log levels. */
+        DYNAMIC_BROKER_LOGGER_CONFIG
     }
 }

@@ -15,7 +15,9 @@ public record ConfigResource(Type type, String name) implements Comparable<Confi
     public enum Type {
         TOPIC,
         BROKER,
-        GROUP
+        GROUP,
+        /** The log levels of one broker, until it restarts. */
+        BROKER_LOGGER
     }
 
     public static ConfigResource topic(String name) {
@@ -28,6 +30,10 @@ public record ConfigResource(Type type, String name) implements Comparable<Confi
 
     public static ConfigResource broker(int id) {
         return new ConfigResource(Type.BROKER, Integer.toString(id));
+    }
+
+    public static ConfigResource brokerLogger(int id) {
+        return new ConfigResource(Type.BROKER_LOGGER, Integer.toString(id));
     }
 
     /** Returns the resource for cluster-wide broker defaults. */
@@ -45,6 +51,7 @@ public record ConfigResource(Type type, String name) implements Comparable<Confi
         return switch (type) {
             case TOPIC -> "topic " + name;
             case BROKER -> name.isEmpty() ? "all brokers" : "broker " + name;
+            case BROKER_LOGGER -> "the loggers of broker " + name;
             case GROUP -> "group " + name;
         };
     }

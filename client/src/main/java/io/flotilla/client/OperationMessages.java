@@ -59,6 +59,7 @@ final class OperationMessages {
                         switch (resource.type()) {
                             case TOPIC -> ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC;
                             case BROKER -> ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER;
+                            case BROKER_LOGGER -> ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER_LOGGER;
                             case GROUP -> ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP;
                         })
                 .setName(resource.name())
@@ -70,6 +71,7 @@ final class OperationMessages {
                 switch (message.getType()) {
                     case CONFIG_RESOURCE_TYPE_TOPIC -> ConfigResource.Type.TOPIC;
                     case CONFIG_RESOURCE_TYPE_GROUP -> ConfigResource.Type.GROUP;
+                    case CONFIG_RESOURCE_TYPE_BROKER_LOGGER -> ConfigResource.Type.BROKER_LOGGER;
                     default -> ConfigResource.Type.BROKER;
                 },
                 message.getName());
@@ -96,6 +98,7 @@ final class OperationMessages {
             case CONFIG_SOURCE_DYNAMIC_GROUP -> ConfigEntry.Source.DYNAMIC_GROUP_CONFIG;
             case CONFIG_SOURCE_DYNAMIC_BROKER -> ConfigEntry.Source.DYNAMIC_BROKER_CONFIG;
             case CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER -> ConfigEntry.Source.DYNAMIC_DEFAULT_BROKER_CONFIG;
+            case CONFIG_SOURCE_DYNAMIC_BROKER_LOGGER -> ConfigEntry.Source.DYNAMIC_BROKER_LOGGER_CONFIG;
             case CONFIG_SOURCE_STATIC_BROKER -> ConfigEntry.Source.STATIC_BROKER_CONFIG;
             case CONFIG_SOURCE_DEFAULT -> ConfigEntry.Source.DEFAULT_CONFIG;
             default -> ConfigEntry.Source.UNKNOWN;

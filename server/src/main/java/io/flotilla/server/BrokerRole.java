@@ -17,6 +17,8 @@ import io.flotilla.kafka.api.ShareSessionCache;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
@@ -51,7 +53,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,6 +79,9 @@ final class BrokerRole implements AutoCloseable {
     private final Broker broker;
     private final ClientNetwork network;
     private final long stopMsMax;
+
+    /** Confined to the metadata loop. */
+    private @Nullable BrokerConfigsImage appliedConfigs;
 
     /**
      * Opens the log directories and starts log recovery; see {@link #awaitLogs}. Throws StartupException if a directory
@@ -182,6 +189,18 @@ final class BrokerRole implements AutoCloseable {
                 .scheduleWithFixedDelay(
                         broker.engine.moves()::doWork, MOVE_TICK_MS, MOVE_TICK_MS, TimeUnit.MILLISECONDS);
         scheduleRetention(config.storage().logs().checkIntervalMs());
+        Executor resolver = threads.latestOnly("connection-limits");
+        base.applied.addListeners(change -> applyDynamicConfigs(change.after().brokerConfigs(), resolver));
+    }
+
+    /** Waits for this incarnation's registration. By then the metadata is current, and each log has its configs. */
+    private void applyDynamicConfigs(BrokerConfigsImage configs, Executor resolver) {
+        if (base.security.isCaughtUp() && !configs.equals(appliedConfigs)) {
+            appliedConfigs = configs;
+            Function<BrokerConfigKey, Optional<String>> dynamic = key -> configs.configured(base.config.nodeId(), key);
+            directories.configure(base.config.storage(), dynamic);
+            resolver.execute(() -> network.limitConnections(dynamic));
+        }
     }
 
     private void scheduleRetention(long intervalMs) {
@@ -425,6 +444,7 @@ final class BrokerRole implements AutoCloseable {
     @Override
     public void close() {
         network.close();
+        directories.stopCleaners();
         recovery.end();
         boolean stopped = stopPartitions();
         broker.close();

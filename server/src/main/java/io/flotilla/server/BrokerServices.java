@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.request.api.admin.AdminApi;
+import io.flotilla.broker.request.api.admin.LogLevels;
 import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
 import io.flotilla.broker.request.api.data.ControllerRevision;
 import io.flotilla.broker.request.api.data.DataPath;
@@ -46,10 +47,12 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.ServerKey;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.LoggerFactory;
 
 /** A broker's request layer, and its gRPC services by listener. */
 final class BrokerServices {
@@ -142,6 +145,7 @@ final class BrokerServices {
                 base.calls,
                 base.image,
                 configs(base.config),
+                logLevels(),
                 base.clock,
                 base.ports.lookups(),
                 base.security.authorizer(),
@@ -214,6 +218,13 @@ final class BrokerServices {
                 .definition();
     }
 
+    /** An application that embeds the test kit may not have Logback. */
+    private static LogLevels logLevels() {
+        return LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.")
+                ? new LogbackLevels()
+                : LogLevels.NONE;
+    }
+
     private static StaticBrokerConfig configs(NodeConfig config) {
         return new StaticBrokerConfig(
                 config.nodeId(),
@@ -223,7 +234,13 @@ final class BrokerServices {
 
     private static List<StaticBrokerConfig.Setting> settings(List<NodeConfig.Setting> settings) {
         return settings.stream()
-                .map(one -> new StaticBrokerConfig.Setting(one.key(), one.value(), one.given()))
+                .map(one -> new StaticBrokerConfig.Setting(
+                        one.key(),
+                        one.value(),
+                        one.given(),
+                        ServerKey.named(one.key())
+                                .flatMap(ServerKey::defaultValue)
+                                .orElse("")))
                 .toList();
     }
 

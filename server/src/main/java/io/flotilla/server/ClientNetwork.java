@@ -13,6 +13,7 @@ import io.flotilla.kafka.rpc.CodecPreloader;
 import io.flotilla.kafka.rpc.KafkaAcceptor;
 import io.flotilla.kafka.rpc.ResponseBuffers;
 import io.flotilla.model.id.ClientListener;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
 import io.flotilla.server.metrics.MetricGroup;
@@ -33,10 +34,17 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,8 +93,7 @@ final class ClientNetwork implements AutoCloseable {
         this.workers = eventLoops("client-network", threads);
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, codecs, clock);
         this.responseBuffers = new ResponseBuffers(budget.growthBytesMax());
-        this.connections = new ConnectionQuotas(
-                config.effectiveConnectionsMax(), config.connectionsPerIpMax(), EXCESS_CONNECTIONS_MAX, clock);
+        this.connections = new ConnectionQuotas(limits(key -> Optional.empty()), EXCESS_CONNECTIONS_MAX, clock);
         var unused = acceptor.scheduleWithFixedDelay(
                 budget::evictStalled, STALL_CHECK_MS, STALL_CHECK_MS, TimeUnit.MILLISECONDS);
         unused = acceptor.scheduleWithFixedDelay(
@@ -95,6 +102,37 @@ final class ClientNetwork implements AutoCloseable {
                 () -> responseBuffers.trim(budget.spareBytes()), STALL_CHECK_MS, STALL_CHECK_MS, TimeUnit.MILLISECONDS);
         unused = acceptor.scheduleWithFixedDelay(
                 responseBuffers::freeUnused, BUFFER_IDLE_SECONDS, BUFFER_IDLE_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Applies the dynamic connection limits. Blocks to resolve host names. */
+    void limitConnections(Function<BrokerConfigKey, Optional<String>> dynamic) {
+        ConnectionQuotas.Limits limits = limits(dynamic);
+        try {
+            acceptor.execute(() -> connections.configure(limits));
+        } catch (RejectedExecutionException e) {
+            LOG.debug("Dropped new connection limits: the listeners have stopped");
+        }
+    }
+
+    private ConnectionQuotas.Limits limits(Function<BrokerConfigKey, Optional<String>> dynamic) {
+        Map<InetAddress, Integer> overrides = new HashMap<>();
+        String hosts =
+                dynamic.apply(BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES).orElse(config.connectionsByHost());
+        BrokerConfigKey.countsByHost(hosts).forEach((host, count) -> {
+            try {
+                List.of(InetAddress.getAllByName(host)).forEach(address -> overrides.put(address, count));
+            } catch (UnknownHostException e) {
+                LOG.warn("Ignoring {} in max.connections.per.ip.overrides: the name does not resolve", host);
+            }
+        });
+        return new ConnectionQuotas.Limits(
+                dynamic.apply(BrokerConfigKey.MAX_CONNECTIONS)
+                        .map(Integer::valueOf)
+                        .orElseGet(config::effectiveConnectionsMax),
+                dynamic.apply(BrokerConfigKey.MAX_CONNECTIONS_PER_IP)
+                        .map(Integer::valueOf)
+                        .orElse(config.connectionsPerIpMax()),
+                overrides);
     }
 
     /** Rejects a memory budget that is too large for this JVM. */

@@ -3,7 +3,6 @@ package io.flotilla.server;
 import io.flotilla.broker.loop.Workers;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.RetentionPolicy;
-import io.flotilla.broker.storage.cleaner.LogCleaner;
 import io.flotilla.broker.storage.directory.DirectorySettings;
 import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;
 import io.flotilla.broker.storage.directory.LogDirectory;
@@ -19,8 +18,8 @@ import io.flotilla.broker.storage.segment.IndexBudget;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.time.Clock;
-import io.flotilla.server.config.CleanerConfig;
 import io.flotilla.server.config.FileDescriptors;
 import io.flotilla.server.config.LogDefaults;
 import io.flotilla.server.config.LogMemory;
@@ -37,14 +36,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,16 +74,17 @@ final class LogDirectories implements AutoCloseable {
 
     private final ScheduledExecutorService mover;
 
-    /** Null until the log cleaners start. */
-    private @Nullable SharedCleanerThrottle throttle;
+    private final CleanerThreads cleaners;
 
     private LogDirectories(
             UnaryOperator<Disk> disks,
             SyncWatch syncs,
             OpenFileCache openFiles,
             LogMemory memory,
+            Clock clock,
             NodeThreads threads) {
         this.producers = new ProducerStateBudget(memory.producers());
+        producers.setExpirationMs(Long.MAX_VALUE);
         this.indexes = new IndexBudget(memory.indexBytes());
         this.probes = new DiskProbes(threads);
         this.disks = disks;
@@ -91,6 +92,9 @@ final class LogDirectories implements AutoCloseable {
         this.openFiles = openFiles;
         this.mover = threads.single("log-mover");
         writers.add(mover);
+        ExecutorService cleaning = threads.pool("log-cleaner");
+        writers.add(cleaning);
+        this.cleaners = new CleanerThreads(cleaning, clock);
         ExecutorService pool = threads.logWorkers();
         writers.add(pool);
         this.workers = new Workers(pool);
@@ -117,6 +121,7 @@ final class LogDirectories implements AutoCloseable {
                 base.traffic.ofDisks(),
                 new OpenFileCache(openFilesMax),
                 config.storage().memory(),
+                clock,
                 threads);
         try {
             for (Path path : config.storage().logDirs()) {
@@ -155,7 +160,6 @@ final class LogDirectories implements AutoCloseable {
         var unused = threads.single("producer-expiry")
                 .scheduleWithFixedDelay(() -> opened.producers.removeIdle(clock.expiryMs()), 0, 1, TimeUnit.SECONDS);
         opened.flushMetadataPositions(threads);
-        opened.compact(config.storage().cleaner(), clock, threads);
         return opened;
     }
 
@@ -194,20 +198,19 @@ final class LogDirectories implements AutoCloseable {
                 TimeUnit.MILLISECONDS);
     }
 
-    private void compact(CleanerConfig config, Clock clock, NodeThreads threads) {
-        SharedCleanerThrottle shared = new SharedCleanerThrottle(config.bytesPerSecond(), clock);
-        throttle = shared;
-        LogCleaner cleaner = new LogCleaner(all(), config.keyBytes() / config.threads(), shared, clock);
-        for (int number = 0; number < config.threads(); number++) {
-            ScheduledExecutorService cleaning = threads.single("log-cleaner-" + number);
-            writers.add(cleaning);
-            cleaning.scheduleWithFixedDelay(
-                    cleaner::cleanDirtyLogs, config.backoffMs(), config.backoffMs(), TimeUnit.MILLISECONDS);
-        }
-        // On its own thread, or a long compaction of another topic would let queues fill up.
-        ScheduledExecutorService queues = threads.single("queue-cleaner");
-        writers.add(queues);
-        var unused = queues.scheduleWithFixedDelay(cleaner::removeFinished, 1, 1, TimeUnit.SECONDS);
+    /**
+     * Applies the dynamic configs. Until the first call no log is compacted and no producer expires, because
+     * server.properties may allow a removal that the metadata forbids.
+     */
+    void configure(NodeConfig.Storage storage, Function<BrokerConfigKey, Optional<String>> dynamic) {
+        producers.setExpirationMs(dynamic.apply(BrokerConfigKey.PRODUCER_ID_EXPIRATION_MS)
+                .map(Long::valueOf)
+                .orElse(storage.memory().producers().expirationMs()));
+        cleaners.configure(storage.cleaner().with(dynamic), all());
+    }
+
+    void stopCleaners() {
+        cleaners.stop();
     }
 
     private void add(Path path, NodeConfig config, NodeThreads threads, Consumer<DiskException> onFailure) {
@@ -300,9 +303,7 @@ final class LogDirectories implements AutoCloseable {
     public void close() {
         probes.close();
         all().forEach(LogDirectory::beginShutdown);
-        if (throttle != null) {
-            throttle.stop();
-        }
+        stopCleaners();
         writers.forEach(ExecutorService::shutdown);
         if (awaitWriters()) {
             directories.forEach((directory, threads) -> directory.close(threads));

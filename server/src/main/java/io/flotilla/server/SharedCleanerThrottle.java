@@ -29,7 +29,11 @@ final class SharedCleanerThrottle implements CleanerThrottler {
 
     @Override
     public boolean acquire(int bytes) {
-        long waitNanos = reserve(bytes);
+        return pause(reserve(bytes));
+    }
+
+    /** Returns false, possibly early, if the cleaners must stop. */
+    boolean pause(long waitNanos) {
         try {
             return waitNanos <= 0 ? stop.getCount() > 0 : !stop.await(waitNanos, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {

@@ -24,6 +24,11 @@ import org.slf4j.LoggerFactory;
 final class StaticConfigs implements MetadataListener {
     private static final Logger LOG = LoggerFactory.getLogger(StaticConfigs.class);
 
+    private static final List<String> LOCAL = List.of(
+            BrokerConfigKey.MESSAGE_MAX_BYTES.key(),
+            BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_TYPE.key(),
+            BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key());
+
     private final int nodeId;
     private final boolean broker;
     private final Map<String, String> configs = new TreeMap<>();
@@ -41,7 +46,7 @@ final class StaticConfigs implements MetadataListener {
                 configs.put(setting.key(), setting.value());
             }
             if (setting.given()
-                    && (setting.key().equals(BrokerConfigKey.MESSAGE_MAX_BYTES.key())
+                    && (LOCAL.contains(setting.key())
                             || TopicConfigKey.named(setting.key())
                                     .filter(TopicConfigKey::isCompression)
                                     .isPresent()
@@ -62,7 +67,7 @@ final class StaticConfigs implements MetadataListener {
         return published;
     }
 
-    /** This broker's message.max.bytes, compression and group defaults. As in Kafka, they may differ by broker. */
+    /** This broker's {@link #LOCAL} keys, compression and group defaults. As in Kafka, they may differ by broker. */
     BrokerConfigsImage forBroker() {
         BrokerConfigsImage image = BrokerConfigsImage.EMPTY;
         for (Map.Entry<String, String> config : local.entrySet()) {
@@ -90,7 +95,8 @@ final class StaticConfigs implements MetadataListener {
             if (image.featureLevel() < Math.max(FeatureRange.CLUSTER_DEFAULTS, known.featureLevel())) {
                 warnings.add(key + "=" + value + " may not be in effect at feature level " + image.featureLevel()
                         + "; upgrade every node, then run 'flotilla features --upgrade'");
-            } else if (!effective.equals(value)) {
+            } else if (!effective.equals(value)
+                    && !image.brokerConfigs().of(nodeId).containsKey(key)) {
                 warnings.add(key + "=" + value + " is not in effect: the cluster default is " + effective
                         + "; change it with 'flotilla configs --alter --entity-type brokers --entity-default'");
             }

@@ -73,15 +73,23 @@ public final class ConfigsCommand implements Callable<Integer> {
             names = "--entity-type",
             required = true,
             paramLabel = "TYPE",
-            description = "topics, brokers, groups, users or clients; both users and clients for the quotas of a pair")
+            description = "topics, brokers, broker-loggers, groups, users or clients;"
+                    + " both users and clients for the quotas of a pair")
     private List<EntityType> entityTypes = new ArrayList<>();
 
     enum EntityType {
         TOPICS,
         BROKERS,
+        BROKER_LOGGERS,
         GROUPS,
         USERS,
-        CLIENTS
+        CLIENTS;
+
+        /** picocli accepts this spelling too. */
+        @Override
+        public String toString() {
+            return name().replace('_', '-');
+        }
     }
 
     @Option(
@@ -142,6 +150,9 @@ public final class ConfigsCommand implements Callable<Integer> {
                 throw new CommandFailure("groups have no default entity; use --entity-name, or set a default such as"
                         + " group.share.delivery.count.limit in server.properties");
             }
+            if (entityType == EntityType.BROKER_LOGGERS) {
+                throw new CommandFailure("log levels have no default entity; give a broker id as --entity-name");
+            }
             return ConfigResource.allBrokers();
         }
         if (entityName.isEmpty()) {
@@ -152,6 +163,7 @@ public final class ConfigsCommand implements Callable<Integer> {
                 switch (entityType) {
                     case TOPICS -> ConfigResource.Type.TOPIC;
                     case GROUPS -> ConfigResource.Type.GROUP;
+                    case BROKER_LOGGERS -> ConfigResource.Type.BROKER_LOGGER;
                     default -> ConfigResource.Type.BROKER;
                 },
                 entityName);
@@ -342,10 +354,15 @@ public final class ConfigsCommand implements Callable<Integer> {
                 shares.memberCounts().keySet().forEach(group -> resources.add(ConfigResource.group(group)));
             }
             default -> {
-                resources.add(ConfigResource.allBrokers());
+                if (type == EntityType.BROKERS) {
+                    resources.add(ConfigResource.allBrokers());
+                }
                 admin.describeCluster().brokers().stream()
                         .filter(broker -> !broker.fenced())
-                        .forEach(broker -> resources.add(ConfigResource.broker(broker.id())));
+                        .forEach(broker -> resources.add(
+                                type == EntityType.BROKERS
+                                        ? ConfigResource.broker(broker.id())
+                                        : ConfigResource.brokerLogger(broker.id())));
             }
         }
         return resources;

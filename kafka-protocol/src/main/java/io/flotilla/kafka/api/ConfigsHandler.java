@@ -62,7 +62,11 @@ import org.jspecify.annotations.Nullable;
 record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     private static final byte TOPIC = 2;
     private static final byte BROKER = 4;
+    private static final byte BROKER_LOGGER = 8;
     private static final byte GROUP = 32;
+
+    private static final ApiError LOGGER_OPERATIONS =
+            new ApiError(Errors.INVALID_REQUEST, "log levels take only SET and DELETE of IncrementalAlterConfigs");
 
     /** One resource of a request; a null value deletes its key. */
     private record Alteration(byte type, String name, Map<String, @Nullable String> changes, ApiError error) {}
@@ -84,6 +88,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                         switch (type) {
                             case TOPIC -> ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC;
                             case BROKER -> ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER;
+                            case BROKER_LOGGER -> ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER_LOGGER;
                             case GROUP -> ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP;
                             default -> ConfigResourceType.CONFIG_RESOURCE_TYPE_UNSPECIFIED;
                         })
@@ -97,6 +102,8 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                     case CONFIG_SOURCE_DYNAMIC_BROKER -> DescribeConfigsResponse.ConfigSource.DYNAMIC_BROKER_CONFIG;
                     case CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER ->
                         DescribeConfigsResponse.ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG;
+                    case CONFIG_SOURCE_DYNAMIC_BROKER_LOGGER ->
+                        DescribeConfigsResponse.ConfigSource.DYNAMIC_BROKER_LOGGER_CONFIG;
                     case CONFIG_SOURCE_STATIC_BROKER -> DescribeConfigsResponse.ConfigSource.STATIC_BROKER_CONFIG;
                     default -> DescribeConfigsResponse.ConfigSource.DEFAULT_CONFIG;
                 })
@@ -117,11 +124,11 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                     LiveBroker.all(image, context.listener()).stream()
                             .map(broker -> Integer.toString(broker.id()))
                             .toList());
-            for (byte type : List.of(GROUP, BROKER, TOPIC)) {
+            for (byte type : List.of(GROUP, BROKER_LOGGER, BROKER, TOPIC)) {
                 if (request.version() > 0
                         && (body.resourceTypes().isEmpty()
                                 || body.resourceTypes().contains(type))) {
-                    names.getOrDefault(type, List.of())
+                    names.getOrDefault(type == BROKER_LOGGER ? BROKER : type, List.of())
                             .forEach(name -> response.configResources()
                                     .add(new ListConfigResourcesResponseData.ConfigResource()
                                             .setResourceType(type)
@@ -142,6 +149,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                 .thenCompose(image -> context.admin()
                         .describeConfigs(
                                 DescribeConfigsRequest.newBuilder()
+                                        .setIncludeSynonyms(body.includeSynonyms())
                                         .addAllResources(resources.stream()
                                                 .map(each -> resource(each.resourceType(), each.resourceName()))
                                                 .toList())
@@ -149,12 +157,12 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                                 caller))
                 .thenApply(found -> new DescribeConfigsResponseData()
                         .setResults(IntStream.range(0, resources.size())
-                                .mapToObj(i -> described(resources.get(i), found.getResults(i), body.includeSynonyms()))
+                                .mapToObj(i -> described(resources.get(i), found.getResults(i)))
                                 .toList()));
     }
 
     private DescribeConfigsResponseData.DescribeConfigsResult described(
-            DescribeConfigsResource resource, DescribeConfigsResult found, boolean withSynonyms) {
+            DescribeConfigsResource resource, DescribeConfigsResult found) {
         ApiError error = KafkaErrors.ofEntry(found.getError());
         var result = new DescribeConfigsResponseData.DescribeConfigsResult()
                 .setResourceType(resource.resourceType())
@@ -164,9 +172,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
         List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
         for (ConfigEntry entry : found.getEntriesList()) {
             if (keys.isEmpty() || keys.contains(entry.getKey())) {
-                result.configs()
-                        .add(described(
-                                forKafkaClients(entry), type(resource.resourceType(), entry.getKey()), withSynonyms));
+                result.configs().add(described(forKafkaClients(entry), type(resource.resourceType(), entry.getKey())));
             }
         }
         return result;
@@ -176,28 +182,30 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
     private static ConfigEntry forKafkaClients(ConfigEntry entry) {
         return entry.getKey().equals(GroupConfigKey.SHARE_AUTO_OFFSET_RESET.key())
                         && entry.getValue().isEmpty()
-                ? entry.toBuilder().setValue("latest").build()
+                ? entry.toBuilder().setValue("latest").clearSynonyms().build()
                 : entry;
     }
 
     /** As in Kafka, a password is null, and so is a key that is unset and has no default. */
-    private static DescribeConfigsResourceResult described(ConfigEntry entry, ConfigType type, boolean withSynonyms) {
+    private static DescribeConfigsResourceResult described(ConfigEntry entry, ConfigType type) {
         boolean sensitive = type == ConfigType.PASSWORD;
         boolean unset = entry.getValue().isEmpty() && entry.getSource() == ConfigSource.CONFIG_SOURCE_DEFAULT;
-        var synonym = new DescribeConfigsSynonym()
-                .setName(entry.getKey())
-                .setValue(sensitive || (unset && type != ConfigType.LIST) ? null : entry.getValue())
-                .setSource(source(entry.getSource()));
+        List<DescribeConfigsSynonym> synonyms = entry.getSynonymsList().stream()
+                .map(synonym -> new DescribeConfigsSynonym()
+                        .setName(synonym.getKey())
+                        .setValue(sensitive ? null : synonym.getValue())
+                        .setSource(source(synonym.getSource())))
+                .toList();
         return new DescribeConfigsResourceResult()
                 .setName(entry.getKey())
-                .setValue(synonym.value())
+                .setValue(sensitive || (unset && type != ConfigType.LIST) ? null : entry.getValue())
                 .setReadOnly(entry.getReadOnly())
                 .setIsSensitive(sensitive)
-                .setConfigSource(synonym.source())
+                .setConfigSource(source(entry.getSource()))
                 .setConfigType(
                         DescribeConfigsResponse.ConfigType.valueOf(type.name()).id())
                 .setDocumentation(null)
-                .setSynonyms(withSynonyms && !unset ? List.of(synonym) : List.of());
+                .setSynonyms(synonyms);
     }
 
     private ConfigType type(byte resourceType, String key) {
@@ -224,8 +232,8 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                         .filter(key -> !key.equals(TopicConfigKey.DURABILITY.key()))
                         .forEach(key -> changes.put(key, null));
                 resource.configs().forEach(config -> changes.put(config.name(), config.value()));
-                alterations.add(
-                        new Alteration(resource.resourceType(), resource.resourceName(), changes, ApiError.NONE));
+                ApiError error = resource.resourceType() == BROKER_LOGGER ? LOGGER_OPERATIONS : ApiError.NONE;
+                alterations.add(new Alteration(resource.resourceType(), resource.resourceName(), changes, error));
             }
             return apply(
                             alterations,
@@ -286,10 +294,14 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                 error = new ApiError(Errors.INVALID_REQUEST, "only DELETE takes no value");
             } else if (operation == OpType.SET) {
                 changes.put(config.name(), config.value());
+            } else if (resource.resourceType() == BROKER_LOGGER) {
+                error = LOGGER_OPERATIONS;
             } else if (type(resource.resourceType(), config.name()) == ConfigType.LIST) {
                 Map<String, String> overrides = overrides(resource.resourceType(), resource.resourceName(), image);
                 String current = TopicConfigKey.named(config.name())
-                        .map(key -> key.valueIn(overrides))
+                        .map(key -> key.valueIn(image.topics().defaults().plusAll(overrides)))
+                        .or(() -> BrokerConfigKey.named(config.name())
+                                .map(key -> overrides.getOrDefault(key.key(), key.defaultValue())))
                         .orElse(overrides.getOrDefault(config.name(), ""));
                 changes.put(config.name(), editList(current, operation, config.value()));
             } else {
@@ -320,6 +332,7 @@ record ConfigsHandler(KafkaContext context, KafkaRequest request, CallContext ca
                     case TOPIC ->
                         IgnoredConfigs.filterTopic(
                                 alteration.name(), alteration.changes(), image.featureLevel(), context::warn);
+                    case BROKER_LOGGER -> alteration.changes();
                     case GROUP -> IgnoredConfigs.filterGroup(alteration.changes());
                     default -> IgnoredConfigs.filterBroker(alteration.name(), alteration.changes(), context::warn);
                 };

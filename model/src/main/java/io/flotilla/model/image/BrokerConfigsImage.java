@@ -90,12 +90,23 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
         PMap<String, String> defaults = TreePMap.empty();
         for (BrokerConfigKey key : BrokerConfigKey.values()) {
             Optional<TopicConfigKey> topicKey = key.topicKey();
-            // Clients get these with every topic's metadata, so the compression keys are left out unless they are set.
+            // Clients get these with every topic's metadata, so most keys are left out unless they are set.
             if (topicKey.isPresent()
-                    && (!topicKey.get().isCompression() || configured(ALL, key).isPresent())) {
+                    && (key.featureLevel() == FeatureRange.OPERATIONS
+                            || configured(ALL, key).isPresent())) {
                 defaults = defaults.plus(topicKey.get().key(), value(ALL, key));
             }
         }
+        return defaults;
+    }
+
+    /** The topic defaults that are set for this broker alone, by topic config name. */
+    public Map<String, String> topicDefaultsOf(int broker) {
+        Map<String, String> defaults = new TreeMap<>();
+        of(broker)
+                .forEach((name, value) -> BrokerConfigKey.named(name)
+                        .flatMap(BrokerConfigKey::topicKey)
+                        .ifPresent(key -> defaults.put(key.key(), value)));
         return defaults;
     }
 

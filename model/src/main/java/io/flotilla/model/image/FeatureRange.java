@@ -110,6 +110,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the bootstrap of a cluster creates SCRAM credentials. */
     public static final int INITIAL_USERS = 15;
 
+    /** From this level on: log defaults, the log cleaner's settings and connection limits are dynamic configs. */
+    public static final int DYNAMIC_BROKER_KEYS = 15;
+
     /** From this level on: mirrors, and their read-only topics. */
     public static final int MIRRORS = 15;
 

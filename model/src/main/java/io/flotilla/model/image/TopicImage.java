@@ -6,6 +6,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.CodecLevel;
+import java.util.Map;
 import java.util.Optional;
 import org.pcollections.PMap;
 import org.pcollections.PVector;
@@ -68,6 +69,20 @@ public record TopicImage(
     /** The inherited cluster defaults with this topic's overrides on top. */
     public PMap<String, String> effectiveConfigs() {
         return defaults.isEmpty() ? configs : defaults.plusAll(configs);
+    }
+
+    /**
+     * The topic as a broker with these defaults of its own sees it. An internal topic inherits no rule for timestamps,
+     * which could reject or change a coordinator's records.
+     */
+    public TopicImage onBroker(Map<String, String> brokerDefaults) {
+        PMap<String, String> merged = defaults.plusAll(brokerDefaults);
+        return withDefaults(
+                InternalTopic.named(name).isEmpty()
+                        ? merged
+                        : merged.minusAll(merged.keySet().stream()
+                                .filter(key -> key.startsWith("message.timestamp."))
+                                .toList()));
     }
 
     TopicImage withDefaults(PMap<String, String> newDefaults) {

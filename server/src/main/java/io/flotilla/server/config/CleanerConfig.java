@@ -1,5 +1,9 @@
 package io.flotilla.server.config;
 
+import io.flotilla.model.image.BrokerConfigKey;
+import java.util.Optional;
+import java.util.function.Function;
+
 /**
  * The settings of this node's log cleaners.
  *
@@ -15,5 +19,23 @@ public record CleanerConfig(int threads, double bytesPerSecond, long keyBytes, i
                 properties.realNumber(ServerKey.LOG_CLEANER_IO_MAX_BYTES_PER_SECOND),
                 HeapDefaults.of(properties, ServerKey.LOG_CLEANER_DEDUPE_BUFFER_SIZE, 8),
                 properties.number(ServerKey.LOG_CLEANER_BACKOFF_MS));
+    }
+
+    /** A dynamic buffer size is capped: a broker that it crashed would crash again after each restart. */
+    public CleanerConfig with(Function<BrokerConfigKey, Optional<String>> dynamic) {
+        return new CleanerConfig(
+                dynamic.apply(BrokerConfigKey.LOG_CLEANER_THREADS)
+                        .map(Integer::valueOf)
+                        .orElse(threads),
+                dynamic.apply(BrokerConfigKey.LOG_CLEANER_IO_MAX_BYTES_PER_SECOND)
+                        .map(Double::valueOf)
+                        .orElse(bytesPerSecond),
+                dynamic.apply(BrokerConfigKey.LOG_CLEANER_DEDUPE_BUFFER_SIZE)
+                        .map(bytes -> Math.min(
+                                Long.parseLong(bytes), Runtime.getRuntime().maxMemory() / 4))
+                        .orElse(keyBytes),
+                dynamic.apply(BrokerConfigKey.LOG_CLEANER_BACKOFF_MS)
+                        .map(Integer::valueOf)
+                        .orElse(backoffMs));
     }
 }

@@ -1,6 +1,8 @@
 package io.flotilla.server.config;
 
+import io.flotilla.model.image.BrokerConfigKey;
 import io.netty.util.internal.PlatformDependent;
+import java.util.List;
 
 /**
  * Limits of the client listener.
@@ -12,7 +14,13 @@ import io.netty.util.internal.PlatformDependent;
  * @param reauthMs the longest lifetime of a Kafka client's SASL session; with 0, only token expiry ends one
  */
 public record NetworkConfig(
-        long memoryBytes, int connectionsMax, int connectionsPerIpMax, long idleMs, int stallMs, long reauthMs) {
+        long memoryBytes,
+        int connectionsMax,
+        int connectionsPerIpMax,
+        String connectionsByHost,
+        long idleMs,
+        int stallMs,
+        long reauthMs) {
     /** Large enough that a request of the maximum size does not block all others. */
     static final long MEMORY_BYTES_MIN = 64L << 20;
 
@@ -29,9 +37,17 @@ public record NetworkConfig(
                         : properties.longNumber(ServerKey.NETWORK_MEMORY_MAX_BYTES),
                 properties.text(ServerKey.MAX_CONNECTIONS).isEmpty() ? 0 : properties.number(ServerKey.MAX_CONNECTIONS),
                 properties.number(ServerKey.MAX_CONNECTIONS_PER_IP),
+                properties.text(ServerKey.MAX_CONNECTIONS_PER_IP_OVERRIDES),
                 properties.longNumber(ServerKey.CONNECTIONS_MAX_IDLE_MS),
                 properties.number(ServerKey.CONNECTIONS_MAX_STALL_MS),
                 properties.longNumber(ServerKey.CONNECTIONS_MAX_REAUTH_MS));
+    }
+
+    static void check(ServerProperties properties, List<String> problems) {
+        if (properties.number(ServerKey.MAX_CONNECTIONS_PER_IP) == 0
+                && !properties.hasValue(ServerKey.MAX_CONNECTIONS_PER_IP_OVERRIDES)) {
+            problems.add(BrokerConfigKey.NO_ADDRESS_ALLOWED);
+        }
     }
 
     public long effectiveMemoryBytes() {

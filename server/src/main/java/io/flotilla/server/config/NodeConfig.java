@@ -212,6 +212,7 @@ public record NodeConfig(
         List<Path> logDirs = logDirs(properties, problems);
         timing(properties, problems);
         Groups.check(properties, problems);
+        NetworkConfig.check(properties, problems);
         SecurityConfig security = SecurityConfig.of(properties, listeners);
         security.check(properties, problems);
         List<String> all = properties.problemsWith(problems);

@@ -31,6 +31,7 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.GROUP_COORDINATOR_MEMBERS_MAX_BYTES,
             ServerKey.GROUP_COORDINATOR_OFFSETS_MAX_BYTES,
             ServerKey.LOG_SEGMENT_BYTES,
+            ServerKey.LOG_MESSAGE_TIMESTAMP_TYPE,
             ServerKey.LOG_ROLL_MS,
             ServerKey.LOG_ROLL_HOURS,
             ServerKey.LOG_RETENTION_MS,

@@ -177,8 +177,10 @@ public enum ServerKey {
     MAX_CONNECTIONS_PER_IP(
             "max.connections.per.ip",
             "2147483647",
-            ValueCheck.between(1, Integer.MAX_VALUE),
+            ValueCheck.between(0, Integer.MAX_VALUE),
             "maximum client connections per IP address, beyond which new ones are closed"),
+    MAX_CONNECTIONS_PER_IP_OVERRIDES(
+            BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES, "HOST:COUNT,... for single addresses"),
     CONNECTIONS_MAX_IDLE_MS(
             "connections.max.idle.ms",
             "600000",
@@ -287,6 +289,7 @@ public enum ServerKey {
             "default topic durability"),
     LOG_SEGMENT_BYTES(
             "log.segment.bytes", "134217728", ValueCheck.between(1 << 20, 1 << 30), "maximum size of a log segment"),
+    LOG_MESSAGE_TIMESTAMP_TYPE(BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_TYPE, "default of the topic config"),
     LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS(
             "log.message.timestamp.before.max.ms",
             "9223372036854775807",
@@ -706,6 +709,10 @@ public enum ServerKey {
                 "default of the group config `" + key.key() + "`");
     }
 
+    ServerKey(BrokerConfigKey key, String documentation) {
+        this(key.key(), key.defaultValue(), ValueCheck.of(key.validValues()), documentation);
+    }
+
     ServerKey(TopicConfigKey key) {
         this(key.key(), key.defaultValue(), ValueCheck.of(key.validValues()), "default of the topic config");
     }
@@ -748,7 +755,7 @@ public enum ServerKey {
         return check.defect(value);
     }
 
-    static Optional<ServerKey> named(String key) {
+    public static Optional<ServerKey> named(String key) {
         return Arrays.stream(values()).filter(k -> k.key.equals(key)).findFirst();
     }
 

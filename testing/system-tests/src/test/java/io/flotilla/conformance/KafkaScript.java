@@ -45,6 +45,7 @@ public abstract class KafkaScript {
         scripts.add(new ShareAdminScript());
         scripts.add(new TransactionsScript());
         scripts.add(new OffsetGapsScript()); // after TransactionsScript, which lists all transactional ids
+        scripts.add(new BrokerConfigsScript()); // last, because it changes the defaults of all topics
         String only = System.getProperty("flotilla.kafka.script");
         scripts.removeIf(script -> only != null && !script.name.matches(only));
         return scripts;

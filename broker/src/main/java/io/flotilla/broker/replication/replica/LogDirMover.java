@@ -225,7 +225,9 @@ public final class LogDirMover {
                 from,
                 to,
                 new LogMove.NamedPartition(partition, topic.name()),
-                topic.settings().log());
+                topic.onBroker(context.image().get().brokerConfigs().topicDefaultsOf(context.brokerId()))
+                        .settings()
+                        .log());
     }
 
     /** Whether the move has ended because the log was deleted or a directory failed. */

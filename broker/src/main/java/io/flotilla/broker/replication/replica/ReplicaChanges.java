@@ -68,7 +68,11 @@ public final class ReplicaChanges {
     }
 
     private TopicSnapshot side(MetadataImage image, Optional<TopicImage> topic) {
-        return new TopicSnapshot(image, isRegistered(image), topic);
+        return new TopicSnapshot(image, isRegistered(image), topic.map(known -> known.onBroker(ownDefaults(image))));
+    }
+
+    private Map<String, String> ownDefaults(MetadataImage image) {
+        return image.brokerConfigs().topicDefaultsOf(brokerId);
     }
 
     /** A topic in one of the two images. Caches what its partitions share, since there may be thousands. */
@@ -105,6 +109,7 @@ public final class ReplicaChanges {
                 changedBrokers(change.before().brokers(), change.after().brokers());
         if (change.delta().isEmpty()
                 || change.changesTopicDefaults()
+                || !ownDefaults(change.before()).equals(ownDefaults(change.after()))
                 || change.before().featureLevel() != change.after().featureLevel()) {
             replicas.keySet().forEach(add);
         } else if (!brokers.isEmpty()) {

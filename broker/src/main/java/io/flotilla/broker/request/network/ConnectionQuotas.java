@@ -32,9 +32,8 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     private static final AttributeKey<Excess> EXCESS = AttributeKey.valueOf(ConnectionQuotas.class, "excess");
     private static final long EXCESS_SECONDS_MAX = 10;
 
-    private final int max;
+    private volatile Limits limits;
     private final int excessMax;
-    private final int maxPerIp;
     private final ThrottledWarning warning;
     private final Map<InetAddress, Integer> openByIp = new HashMap<>();
     private final List<Channel> listeners = new ArrayList<>();
@@ -43,6 +42,9 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
 
     /** The excess connections beyond max.connections, oldest first. */
     private final Set<Channel> waiting = new LinkedHashSet<>();
+
+    /** The connections that were accepted before the dynamic limits were known; null afterwards. */
+    private @Nullable Map<Channel, InetAddress> provisional = new HashMap<>();
 
     /** The excess connections beyond max.connections.per.ip. */
     private int rejecting;
@@ -54,12 +56,38 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
      */
     public record Excess(String reason, boolean waits) {}
 
+    /** The values of {@code max.connections}, {@code .per.ip} and {@code .per.ip.overrides}. */
+    public record Limits(int max, int maxPerIp, Map<InetAddress, Integer> overrides) {
+        int maxFrom(InetAddress ip) {
+            return overrides.getOrDefault(ip, maxPerIp);
+        }
+    }
+
     /** @param excessMax how many connections to accept beyond each limit */
-    public ConnectionQuotas(int max, int maxPerIp, int excessMax, Clock clock) {
+    public ConnectionQuotas(Limits limits, int excessMax, Clock clock) {
         this.excessMax = excessMax;
-        this.max = max;
-        this.maxPerIp = maxPerIp;
+        this.limits = limits;
         this.warning = new ThrottledWarning(ConnectionQuotas.class, clock);
+    }
+
+    /**
+     * As in Kafka, lower limits close no connection. The first call is the exception, or clients that reconnect to a
+     * starting broker would escape the limits.
+     */
+    public void configure(Limits updated) {
+        limits = updated;
+        Map<Channel, InetAddress> unchecked = provisional == null ? Map.of() : provisional;
+        provisional = null;
+        Map<InetAddress, Integer> counts = new HashMap<>();
+        int kept = 0;
+        for (var entry : unchecked.entrySet()) {
+            if (!waiting.contains(entry.getKey())
+                    && (counts.merge(entry.getValue(), 1, Integer::sum) > updated.maxFrom(entry.getValue())
+                            || ++kept > max())) {
+                var unused = entry.getKey().close();
+            }
+        }
+        admitWaiting();
     }
 
     /** Null once the connection is admitted. Any thread. */
@@ -81,11 +109,15 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext listener, Object accepted) {
         Channel connection = (Channel) accepted;
         InetAddress ip = ((InetSocketAddress) connection.remoteAddress()).getAddress();
-        if (openByIp.getOrDefault(ip, 0) >= maxPerIp) {
+        if (openByIp.getOrDefault(ip, 0) >= limits.maxFrom(ip)) {
             reject(listener, connection, ip);
             return;
         }
         openByIp.merge(ip, 1, Integer::sum);
+        if (provisional != null) {
+            provisional.put(connection, ip);
+        }
+        int max = max();
         if (open.get() >= max) {
             waiting.add(connection);
             markExcess(
@@ -105,7 +137,9 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
 
     private void reject(ChannelHandlerContext listener, Channel connection, InetAddress ip) {
         rejected.incrementAndGet();
-        String reason = " has reached max.connections.per.ip=" + maxPerIp + "; close unused clients or raise the limit";
+        String reason =
+                " has reached max.connections.per.ip" + (limits.overrides().containsKey(ip) ? ".overrides=" : "=")
+                        + limits.maxFrom(ip) + "; close unused clients or raise the limit";
         warning.warn("Rejected a connection from " + ip.getHostAddress() + ": it" + reason);
         if (rejecting >= excessMax) {
             connection.unsafe().closeForcibly(); // it has no event loop yet
@@ -138,9 +172,18 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
 
     private void onClosed(Channel connection, InetAddress ip) {
         openByIp.computeIfPresent(ip, (address, count) -> count == 1 ? null : count - 1);
-        if (waiting.isEmpty()) {
+        if (provisional != null) {
+            provisional.remove(connection);
+        }
+        if (!waiting.remove(connection)) {
             open.decrementAndGet();
-        } else if (!waiting.remove(connection)) {
+        }
+        admitWaiting();
+    }
+
+    private void admitWaiting() {
+        while (!waiting.isEmpty() && open.get() < max()) {
+            open.incrementAndGet();
             Channel oldest = waiting.iterator().next();
             waiting.remove(oldest);
             oldest.attr(EXCESS).set(null);
@@ -149,7 +192,7 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     }
 
     private void updateAccepting() {
-        boolean accepting = open.get() < max || waiting.size() < excessMax;
+        boolean accepting = open.get() < max() || waiting.size() < excessMax;
         listeners.stream()
                 .filter(Channel::isOpen)
                 .forEach(listener -> listener.config().setAutoRead(accepting));
@@ -160,7 +203,7 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     }
 
     public int max() {
-        return max;
+        return limits.max();
     }
 
     public long rejected() {

@@ -10,6 +10,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -17,7 +18,9 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.StatusRuntimeException;
+import io.netty.channel.Channel;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +48,7 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         CallControl control = Objects.requireNonNull(call.getAttributes().get(CallControl.ATTRIBUTE));
         ConnectionQuotas.Excess excess = ConnectionQuotas.excess(control.channel());
-        if (excess != null) {
+        if (excess != null && !mayRaiseLimit(call, control.channel())) {
             close(
                     call,
                     FlotillaError.notApplied(ErrorCode.OVERLOADED, excess.reason())
@@ -64,6 +67,17 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
                 security);
         pending.authenticate();
         return (ServerCall.Listener<Q>) pending;
+    }
+
+    /** A stored connection limit outlasts a restart, so it never stops AlterConfigs from the broker's own host. */
+    private static boolean mayRaiseLimit(ServerCall<?, ?> call, Channel channel) {
+        return call.getMethodDescriptor()
+                        .getFullMethodName()
+                        .equals(AdminServiceGrpc.getAlterConfigsMethod().getFullMethodName())
+                && channel.remoteAddress() instanceof InetSocketAddress remote
+                && channel.localAddress() instanceof InetSocketAddress local
+                && (remote.getAddress().isLoopbackAddress()
+                        || remote.getAddress().equals(local.getAddress()));
     }
 
     private static void close(ServerCall<?, ?> call, Throwable failure) {

@@ -47,7 +47,7 @@ public final class ProducerStateBudget {
         private final AtomicLong bytes = new AtomicLong();
     }
 
-    private final Settings settings;
+    private volatile Settings settings;
     /** In the order of registration, so that a simulation is repeatable. */
     private final Map<Long, ProducerState> logs = new ConcurrentSkipListMap<>();
 
@@ -76,6 +76,11 @@ public final class ProducerStateBudget {
 
     public Settings settings() {
         return settings;
+    }
+
+    /** One thread at a time. */
+    public void setExpirationMs(long expirationMs) {
+        settings = new Settings(settings.bytesMax(), settings.idleMinMs(), expirationMs);
     }
 
     /** The limits of a log within this budget. */

@@ -21,6 +21,7 @@ import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.admin.AdminApi;
+import io.flotilla.broker.request.api.admin.LogLevels;
 import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
 import io.flotilla.broker.request.rpc.InProcessBroker;
 import io.flotilla.broker.request.rpc.admin.AdminService;
@@ -78,6 +79,7 @@ class ReplicaVerifierTest {
                     new InFlightCalls(() -> image),
                     () -> image,
                     new StaticBrokerConfig(1, List.of(), List.of()),
+                    LogLevels.NONE,
                     loop,
                     loop,
                     Authorizer.DISABLED,

@@ -14,6 +14,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -70,8 +71,31 @@ class ConnectionQuotasTest {
         }
     }
 
+    @Test
+    void raisingTheLimitAdmitsAWaitingConnection() throws IOException {
+        ConnectionQuotas quotas = listen(1, 10);
+        try (Socket first = connect();
+                Socket second = connect()) {
+            assertThat(first.getInputStream().read()).isEqualTo(GREETING);
+            loop.execute(() -> quotas.configure(new ConnectionQuotas.Limits(2, 10, Map.of())));
+            assertThat(second.getInputStream().read()).isEqualTo(GREETING);
+        }
+    }
+
+    @Test
+    void theFirstDynamicLimitsAlsoApplyToEarlierConnections() throws IOException {
+        ConnectionQuotas quotas = listen(10, 10);
+        try (Socket early = connect()) {
+            assertThat(early.getInputStream().read()).isEqualTo(GREETING);
+            loop.execute(() ->
+                    quotas.configure(new ConnectionQuotas.Limits(10, 10, Map.of(InetAddress.getLoopbackAddress(), 0))));
+            assertThat(early.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
     private ConnectionQuotas listen(int max, int maxPerIp) {
-        ConnectionQuotas quotas = new ConnectionQuotas(max, maxPerIp, 0, new SystemClock());
+        ConnectionQuotas quotas =
+                new ConnectionQuotas(new ConnectionQuotas.Limits(max, maxPerIp, Map.of()), 0, new SystemClock());
         listener = bind(quotas);
         return quotas;
     }

@@ -41,10 +41,11 @@ final class AlterConfigs {
                 response.getResultsCount());
     }
 
-    /** Older voters cannot tell a group from another unknown type, and all voters must find the same duplicates. */
+    /** Older voters cannot tell one unknown type from another, and all voters must find the same duplicates. */
     private static ConfigResourceType typeAt(int featureLevel, ConfigResource resource) {
-        return resource.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP
-                        && featureLevel < FeatureRange.SHARE_GROUPS
+        return resource.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER_LOGGER
+                        || (resource.getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP
+                                && featureLevel < FeatureRange.SHARE_GROUPS)
                 ? ConfigResourceType.UNRECOGNIZED
                 : resource.getType();
     }

@@ -40,7 +40,7 @@ public final class BrokerConfigs {
         }
         for (ConfigChange change : changes) {
             Optional<String> invalid = BrokerConfigKey.validateKey(id, change.getKey())
-                    .or(() -> unsupported(draft.image(), change.getKey()))
+                    .or(() -> unsupported(draft.image(), id, change.getKey()))
                     .or(() -> change.hasValue()
                             ? BrokerConfigKey.validateValue(change.getKey(), change.getValue())
                             : Optional.empty());
@@ -100,10 +100,10 @@ public final class BrokerConfigs {
         }
     }
 
-    private static Optional<String> unsupported(MetadataImage image, String key) {
+    private static Optional<String> unsupported(MetadataImage image, int broker, String key) {
         return BrokerConfigKey.named(key)
-                .filter(known -> known.featureLevel() > image.featureLevel())
-                .map(known -> key + " needs feature level " + known.featureLevel() + " and the cluster is at "
+                .filter(known -> known.featureLevel(broker) > image.featureLevel())
+                .map(known -> key + " needs feature level " + known.featureLevel(broker) + " and the cluster is at "
                         + image.featureLevel() + "; upgrade every node, then run 'flotilla features --upgrade'");
     }
 

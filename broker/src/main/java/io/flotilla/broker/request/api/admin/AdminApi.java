@@ -104,6 +104,7 @@ public final class AdminApi {
             InFlightCalls calls,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
+            LogLevels logLevels,
             Clock clock,
             ControlLoop loop,
             Authorizer authorizer,
@@ -111,8 +112,8 @@ public final class AdminApi {
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.deadLetters = new DeadLetterConfigs(authorizer, clock, image, shareTopics);
         this.retainingGroups = new RetainingGroupChecks(authorizer, image);
-        this.operations =
-                new AdminOperations(controller, revisions, peers, calls, image, configs, loop, shareCoordinator);
+        this.operations = new AdminOperations(
+                controller, revisions, peers, calls, image, configs, logLevels, loop, shareCoordinator);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }
@@ -232,6 +233,7 @@ public final class AdminApi {
                 request.getAlterationsList(),
                 entry -> authorizer
                         .check(caller, ALTER_CONFIGS, owner(entry.getResource()))
+                        .or(() -> StaticOnlyKeys.check(entry))
                         .or(() -> retainingGroups.check(entry, caller))
                         .or(() -> deadLetters.check(entry, sources, caller)));
         CompletableFuture<AlterConfigsResponse> allowed =

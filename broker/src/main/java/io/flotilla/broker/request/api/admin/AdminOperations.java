@@ -82,6 +82,7 @@ final class AdminOperations {
     private final RevisionWaiter revisions;
     private final Supplier<MetadataImage> image;
     private final DescribeConfigsHandler configs;
+    private final LoggerConfigs loggers;
     private final boolean deletesTopics;
     private final ReplicaVerifier verifier;
     private final DeleteRecordsHandler deletion;
@@ -96,12 +97,14 @@ final class AdminOperations {
             InFlightCalls calls,
             Supplier<MetadataImage> image,
             StaticBrokerConfig configs,
+            LogLevels logLevels,
             ControlLoop loop,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
         this.controller = controller;
         this.revisions = revisions;
         this.image = image;
-        this.configs = new DescribeConfigsHandler(configs);
+        this.loggers = new LoggerConfigs(configs.brokerId(), logLevels);
+        this.configs = new DescribeConfigsHandler(configs, loggers);
         this.deletesTopics = configs.settings().stream()
                 .noneMatch(setting -> setting.key().equals("delete.topic.enable")
                         && setting.value().equals("false"));
@@ -150,10 +153,24 @@ final class AdminOperations {
     }
 
     CompletionStage<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request, CallContext caller) {
+        return checked(request, caller).thenCompose(valid -> {
+            var stored = request.toBuilder().clearAlterations();
+            request.getAlterationsList().stream()
+                    .filter(alteration -> !LoggerConfigs.handles(alteration))
+                    .forEach(stored::addAlterations);
+            if (stored.getAlterationsCount() == request.getAlterationsCount()) {
+                return storeConfigs(request, caller);
+            }
+            CompletionStage<AlterConfigsResponse> others = stored.getAlterationsCount() == 0
+                    ? CompletableFuture.completedFuture(AlterConfigsResponse.getDefaultInstance())
+                    : storeConfigs(stored.build(), caller);
+            return others.thenApply(response -> loggers.alter(request, response));
+        });
+    }
+
+    private CompletionStage<AlterConfigsResponse> storeConfigs(AlterConfigsRequest request, CallContext caller) {
         var operation = AdministrativeOperation.newBuilder().setAlterConfigs(ConfigNormalizer.normalize(request));
-        return checked(request, caller)
-                .thenCompose(valid ->
-                        administer(operation, request.getRequestId(), caller, AdministrativeResult::getAlterConfigs));
+        return administer(operation, request.getRequestId(), caller, AdministrativeResult::getAlterConfigs);
     }
 
     CompletionStage<CreatePartitionsResponse> createPartitions(CreatePartitionsRequest request, CallContext caller) {

@@ -1,8 +1,12 @@
 package io.flotilla.broker.request.api.admin;
 
 import com.google.common.base.Ascii;
+import com.google.common.collect.Maps;
+import com.google.common.primitives.Ints;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.CompactionSettings;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
@@ -23,7 +27,7 @@ import java.util.Set;
  * would change how old commands replay. If concurrent requests still cause a conflict, the minimum wins.
  *
  * <p>Also rejects a group's session timeout that does not exceed its heartbeat interval. Only brokers know the defaults
- * of those.
+ * of those. The same holds for a limit of 0 connections per address without overrides.
  */
 final class ConfigConflicts {
     private static final Set<String> KEYS =
@@ -47,6 +51,10 @@ final class ConfigConflicts {
         return switch (alteration.getResource().getType()) {
             case CONFIG_RESOURCE_TYPE_TOPIC ->
                 alteration.getChangesList().stream().anyMatch(change -> KEYS.contains(change.getKey()));
+            case CONFIG_RESOURCE_TYPE_BROKER ->
+                alteration.getChangesList().stream()
+                        .anyMatch(change ->
+                                change.getKey().matches("max\\.connections\\.per\\.ip.*|.*\\.compaction\\.lag\\.ms"));
             case CONFIG_RESOURCE_TYPE_GROUP -> true;
             default -> false;
         };
@@ -62,6 +70,10 @@ final class ConfigConflicts {
 
     private static Optional<FlotillaError> refusal(ConfigAlteration alteration, MetadataImage image) {
         String name = alteration.getResource().getName();
+        if (alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER) {
+            return brokerConflict(alteration, image.brokerConfigs())
+                    .map(conflict -> FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, conflict));
+        }
         if (alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP) {
             return GroupConfigKey.conflict(image.brokerConfigs()
                             .groupDefaults()
@@ -78,6 +90,21 @@ final class ConfigConflicts {
                                 .<Map<String, String>>map(TopicImage::configs)
                                 .orElse(Map.of()),
                         alteration));
+    }
+
+    private static Optional<String> brokerConflict(ConfigAlteration alteration, BrokerConfigsImage image) {
+        Integer broker = Ints.tryParse(alteration.getResource().getName());
+        Map<String, String> configs = new HashMap<>(image.of(BrokerConfigsImage.STATIC_LOCAL));
+        if (broker != null) {
+            configs.putAll(image.of(BrokerConfigsImage.ALL));
+        }
+        configs.putAll(altered(image.of(broker == null ? BrokerConfigsImage.ALL : broker), alteration));
+        if ("0".equals(configs.get(BrokerConfigKey.MAX_CONNECTIONS_PER_IP.key()))
+                && configs.getOrDefault(BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key(), "")
+                        .isEmpty()) {
+            return Optional.of(BrokerConfigKey.NO_ADDRESS_ALLOWED);
+        }
+        return CompactionSettings.conflict(Maps.toMap(KEYS, key -> configs.getOrDefault("log.cleaner." + key, "")));
     }
 
     private static Map<String, String> altered(Map<String, String> before, ConfigAlteration alteration) {

@@ -2,6 +2,7 @@ package io.flotilla.broker.request.api.admin;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.DeadLetterPrincipal;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.CreateTopicsRequest;
@@ -13,6 +14,7 @@ import java.util.Optional;
  */
 public final class ConfigLengths {
     public static final int CHARS_MAX = 256;
+    private static final int HOST_LIST_CHARS_MAX = 8_192;
 
     private ConfigLengths() {}
 
@@ -32,14 +34,15 @@ public final class ConfigLengths {
     }
 
     private static Optional<FlotillaError> check(String key, String value) {
-        return tooLong("a config key", key).or(() -> tooLong("the value of '" + key + "'", value));
+        int max = key.equals(BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key()) ? HOST_LIST_CHARS_MAX : CHARS_MAX;
+        return tooLong("a config key", key, CHARS_MAX).or(() -> tooLong("the value of '" + key + "'", value, max));
     }
 
-    private static Optional<FlotillaError> tooLong(String subject, String text) {
-        return text.length() <= CHARS_MAX
+    private static Optional<FlotillaError> tooLong(String subject, String text, int max) {
+        return text.length() <= max
                 ? Optional.empty()
                 : Optional.of(FlotillaError.notApplied(
                         ErrorCode.INVALID_CONFIG,
-                        subject + " has " + text.length() + " characters; use at most " + CHARS_MAX));
+                        subject + " has " + text.length() + " characters; use at most " + max));
     }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.admin;
 
+import com.google.common.base.Strings;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -18,26 +19,52 @@ import io.flotilla.proto.v1.ConfigSource;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResponse;
 import io.flotilla.proto.v1.DescribeConfigsResult;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Handles DescribeConfigs: effective values and their sources, from the metadata and the static config. */
 final class DescribeConfigsHandler {
     private static final List<String> REPLICATION_FACTORS =
             List.of(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR.key(), "offsets.topic.replication.factor");
 
-    private final StaticBrokerConfig own;
+    private static final List<List<String>> UNITS = List.of(
+            List.of("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
+            List.of("log.roll.ms", "log.roll.hours"));
 
-    DescribeConfigsHandler(StaticBrokerConfig own) {
+    /** By the topic key that falls back to each. */
+    private static final Map<String, String> BROKER_KEYS = Stream.of(BrokerConfigKey.values())
+            .filter(key -> key.topicKey().isPresent())
+            .collect(Collectors.toMap(key -> key.topicKey().orElseThrow().key(), BrokerConfigKey::key));
+
+    private final StaticBrokerConfig own;
+    private final LoggerConfigs loggers;
+
+    DescribeConfigsHandler(StaticBrokerConfig own, LoggerConfigs loggers) {
+        this.loggers = loggers;
         this.own = own;
     }
 
     DescribeConfigsResponse describe(DescribeConfigsRequest request, MetadataImage image, CallContext caller) {
         DescribeConfigsResponse.Builder response = DescribeConfigsResponse.newBuilder();
+        Map<String, List<ConfigEntry>> synonyms = new TreeMap<>();
+        Function<String, List<ConfigEntry>> ofBrokerKey =
+                key -> synonyms.computeIfAbsent(key, same -> brokerSynonyms(key, image.brokerConfigs()));
         for (ConfigResource resource : request.getResourcesList()) {
-            response.addResults(describe(resource, image, caller).setResource(resource));
+            DescribeConfigsResult.Builder result =
+                    describe(resource, image, caller).setResource(resource);
+            if (request.getIncludeSynonyms()) {
+                result.getEntriesBuilderList().forEach(entry -> addSynonyms(resource, entry, ofBrokerKey));
+            }
+            response.addResults(result);
         }
         return response.build();
     }
@@ -55,6 +82,7 @@ final class DescribeConfigsHandler {
                 resource.getName().isEmpty()
                         ? everyBroker(image.brokerConfigs())
                         : broker(resource.getName(), image, caller);
+            case CONFIG_RESOURCE_TYPE_BROKER_LOGGER -> loggers.describe(resource);
             case CONFIG_RESOURCE_TYPE_GROUP ->
                 GroupConfigKey.validateGroup(resource.getName())
                         .map(invalid -> refused(ErrorCode.INVALID_REQUEST, invalid))
@@ -65,6 +93,60 @@ final class DescribeConfigsHandler {
                         "a resource of type " + resource.getType()
                                 + " has no configs; only topics, brokers and groups do");
         };
+    }
+
+    private static void addSynonyms(
+            ConfigResource resource, ConfigEntry.Builder entry, Function<String, List<ConfigEntry>> ofBrokerKey) {
+        String brokerKey = switch (resource.getType()) {
+            case CONFIG_RESOURCE_TYPE_TOPIC -> BROKER_KEYS.get(entry.getKey());
+            case CONFIG_RESOURCE_TYPE_BROKER -> entry.getKey();
+            default -> null;
+        };
+        if ((brokerKey == null && !entry.getValue().isEmpty())
+                || entry.getSource() == ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC) {
+            entry.addSynonyms(entry(entry.getKey(), entry.getValue(), entry.getSource()));
+        }
+        if (brokerKey != null) {
+            ofBrokerKey.apply(brokerKey).stream()
+                    .filter(synonym -> !resource.getName().isEmpty() || synonym.getSource() == entry.getSource())
+                    .forEach(entry::addSynonyms);
+        }
+    }
+
+    /** The values of a broker key and of its variants in other units, highest precedence first. */
+    private List<ConfigEntry> brokerSynonyms(String key, BrokerConfigsImage configs) {
+        List<ConfigEntry> found = new ArrayList<>();
+        for (String name :
+                UNITS.stream().filter(names -> names.contains(key)).findFirst().orElse(List.of(key))) {
+            Map<ConfigSource, @Nullable String> values = new EnumMap<>(ConfigSource.class);
+            values.put(
+                    ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER,
+                    configs.of(own.brokerId()).get(name));
+            values.put(
+                    ConfigSource.CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER,
+                    configs.of(BrokerConfigsImage.ALL).get(name));
+            own.settings().stream()
+                    .filter(setting -> setting.key().equals(name))
+                    .forEach(setting -> {
+                        values.put(ConfigSource.CONFIG_SOURCE_STATIC_BROKER, setting.given() ? setting.value() : null);
+                        values.put(ConfigSource.CONFIG_SOURCE_DEFAULT, Strings.emptyToNull(setting.defaultValue()));
+                    });
+            if (BrokerConfigKey.named(name)
+                            .filter(BrokerConfigKey::isClusterWide)
+                            .isPresent()
+                    && !configs.of(BrokerConfigsImage.STATIC_LOCAL).containsKey(name)) {
+                values.put(
+                        ConfigSource.CONFIG_SOURCE_STATIC_BROKER,
+                        configs.of(BrokerConfigsImage.STATIC_CONTROLLER).get(name));
+            }
+            values.forEach((source, value) -> {
+                if (value != null) {
+                    found.add(entry(name, value, source).build());
+                }
+            });
+        }
+        found.sort(Comparator.comparing(ConfigEntry::getSource));
+        return found;
     }
 
     DescribeConfigsResult.Builder topic(Map<String, String> overrides, MetadataImage image) {
@@ -85,6 +167,11 @@ final class DescribeConfigsHandler {
                     .filter(image.topics().defaults()::containsKey)
                     .ifPresent(name -> entries.put(name, clusterDefault(name, key, configs)));
         }
+        configs.topicDefaultsOf(own.brokerId())
+                .forEach((key, value) -> entries.put(
+                        key,
+                        entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER)
+                                .build()));
         overrides.forEach((key, value) -> entries.computeIfPresent(
                 key,
                 (same, behind) -> behind.toBuilder()

@@ -18,6 +18,7 @@ public record StaticBrokerConfig(int brokerId, List<Setting> settings, List<Sett
      * One key and its value.
      *
      * @param given whether the file or the environment sets it; if not, the value is the default
+     * @param defaultValue empty if the key has none
      */
-    public record Setting(String key, String value, boolean given) {}
+    public record Setting(String key, String value, boolean given, String defaultValue) {}
 }

@@ -20,6 +20,7 @@ import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.admin.AdminApi;
+import io.flotilla.broker.request.api.admin.LogLevels;
 import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
 import io.flotilla.broker.request.rpc.InProcessBroker;
 import io.flotilla.broker.request.security.Authorizer;
@@ -97,8 +98,9 @@ public class AdminServiceTest {
                     () -> threeBrokers(),
                     new StaticBrokerConfig(
                             1,
-                            List.of(new StaticBrokerConfig.Setting("node.id", "1", true)),
-                            List.of(new StaticBrokerConfig.Setting("retention.ms", "60000", true))),
+                            List.of(new StaticBrokerConfig.Setting("node.id", "1", true, "")),
+                            List.of(new StaticBrokerConfig.Setting("retention.ms", "60000", true, ""))),
+                    LogLevels.NONE,
                     loop,
                     loop,
                     Authorizer.DISABLED,
