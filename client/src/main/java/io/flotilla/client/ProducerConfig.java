@@ -5,6 +5,7 @@ import io.flotilla.client.internal.batch.PartitionChoice;
 import io.flotilla.client.internal.batch.ProducerSettings;
 import io.flotilla.client.internal.config.ConfigValues;
 import io.flotilla.client.internal.transaction.TransactionSettings;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.Codec;
 import java.util.Arrays;
 import java.util.List;
@@ -48,7 +49,7 @@ public record ProducerConfig(
     public static final String PARTITIONER_ADAPTIVE = "partitioner.adaptive.partitioning.enable";
     public static final String INTERCEPTOR_CLASSES = "interceptor.classes";
 
-    private static final int REQUEST_BYTES_MAX = 16 << 20;
+    private static final int REQUEST_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES;
 
     /** Kafka's class names, which select the built-in round-robin partitioner. */
     private static final Set<String> ROUND_ROBIN =

@@ -114,7 +114,7 @@ public final class Broker {
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
         base.applied.addListeners(
-                engine.replicas(),
+                new LargeBatchListener(base.budget).andThen(engine.replicas()),
                 base.topicNames, // before a coordinator can write a new topic's id
                 base.coordinators,
                 base.image,

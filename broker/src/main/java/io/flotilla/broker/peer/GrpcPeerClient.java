@@ -8,6 +8,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.grpc.CallOptions;
@@ -31,7 +32,7 @@ import java.util.function.Supplier;
  */
 public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> image, Clock clock) {
     /** The largest response lists the logs of a broker, at about 60 bytes each. */
-    private static final int RESPONSE_BYTES_MAX = 64 << 20;
+    private static final int RESPONSE_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES + (1 << 20);
 
     /** Used if the caller has no deadline; digests read whole logs. */
     private static final long DEFAULT_TIMEOUT_MS = 300_000;

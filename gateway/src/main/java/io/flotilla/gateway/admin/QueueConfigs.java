@@ -1,12 +1,14 @@
 package io.flotilla.gateway.admin;
 
 import com.google.common.collect.Maps;
+import com.google.common.primitives.Ints;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.record.BatchLayout;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -83,7 +85,11 @@ final class QueueConfigs {
         configs.putAll(Maps.filterKeys(ofQueue, QueueConfigs::isOfBothTopics));
         configs.put(OPT_IN, "true");
         // A dead letter is larger than its job: it has more headers, and is not compressed.
-        configs.put(TopicConfigKey.MAX_MESSAGE_BYTES.key(), Integer.toString(16 << 20));
+        Integer jobBytesMax =
+                Ints.tryParse(TopicConfigKey.MAX_MESSAGE_BYTES.valueIn(ofQueue).trim());
+        configs.put(
+                TopicConfigKey.MAX_MESSAGE_BYTES.key(),
+                Integer.toString(BatchLayout.entryLimit(jobBytesMax == null ? 0 : jobBytesMax)));
         return configs;
     }
 

@@ -11,6 +11,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AcquireRecords;
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 final class QueueRedrive {
     private static final int BATCH_BYTES = 1 << 20;
     private static final int BATCH_RECORDS = 1_000;
-    private static final int RECORD_BYTES_MAX = 16 << 20;
+
     /** Of a batch: parsed, encoded, and the input and output of a compression. */
     private static final int COPIES = 4;
 
@@ -191,10 +192,11 @@ final class QueueRedrive {
     /** Fails unless it has letters to move. */
     private CompletableFuture<List<ReceivedRecord>> onLocked(PartitionId id, AcquiredRecords locked) {
         if (locked.getError().getCode() == ErrorCode.MESSAGE_TOO_LARGE.number()) {
-            if (bytesMax == RECORD_BYTES_MAX) {
+            if (bytesMax >= BatchLayout.entryLimit(letters.settings().maxMessageBytes())) {
                 throw QueueCall.error(
                         ErrorCode.MESSAGE_TOO_LARGE,
-                        "a dead letter exceeds 16 MiB or 10,000 headers; read it with a consumer of '" + letters.name()
+                        "a dead letter exceeds " + (bytesMax >> 20)
+                                + " MiB or 10,000 headers; read it with a consumer of '" + letters.name()
                                 + "', then purge it");
             }
             bytesMax *= 2;

@@ -11,6 +11,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
@@ -97,8 +98,7 @@ final class BudgetedFetchTransport implements FetchTransport {
 
     /** The largest fetch from another broker. A stream delivers one while it fetches the next, within the pool. */
     static int distantFetchBytes(ConsumeMemory memory) {
-        return (int) Math.min(
-                MESSAGE_BYTES_MAX - RESPONSE_OVERHEAD_BYTES, memory.fetches().capacityBytes() * 2 / 5);
+        return (int) Math.min(BatchLayout.BASE_ENTRY_BYTES, memory.fetches().capacityBytes() * 2 / 5);
     }
 
     /**
@@ -214,7 +214,8 @@ final class BudgetedFetchTransport implements FetchTransport {
 
     private void transmit(Fetch fetch, Lease lease, int bytesMax, int waitMs) {
         FetchCommand command = fetch.command();
-        long deadline = clock.nanos() + TimeUnit.MILLISECONDS.toNanos((long) waitMs + TIMEOUT_MS);
+        long timeoutMs = TIMEOUT_MS * Math.max(1, lease.bytes() / BatchLayout.BASE_ENTRY_BYTES);
+        long deadline = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(waitMs + timeoutMs);
         inFlight.put(command.correlationId(), new InFlight(fetch, lease, deadline));
         fetch.stream()
                 .call

@@ -58,8 +58,8 @@ public record DeadLetterPublisher(PublishApi publish, Supplier<MetadataImage> im
             } else if (whole && (!entry.whole() || entry.record().getHeadersCount() > HEADERS_MAX)) {
                 refuse(
                         entry,
-                        "its dead letter would exceed 16 MiB or 10,000 headers; save the record with a consumer,"
-                                + " and remove it with delete-records once it is the oldest");
+                        "its dead letter would exceed the batch limit or 10,000 headers; save the record with a"
+                                + " consumer, and remove it with delete-records once it is the oldest");
             } else {
                 allowed.add(
                         copy ? entry : entry.with(withoutContent(entry.record()).build()));

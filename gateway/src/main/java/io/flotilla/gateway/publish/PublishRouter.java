@@ -94,7 +94,7 @@ final class PublishRouter {
         PublishValidator.checkWritable(topic.name(), image); // the lookup may have awaited metadata
         topic.requireWritable();
         TopicState state = topics.computeIfAbsent(topic, this::newState);
-        TopicSettings settings = state.settings();
+        TopicSettings settings = state.settings().cappedBy(image);
         int partitions = topic.partitions().size();
         BatchEncoder.Layout layout;
         if (token == null) {

@@ -54,9 +54,6 @@ final class PendingReceive {
 
     private static final int MESSAGE_BYTES_DEFAULT = 4 << 20;
 
-    /** Brokers exchange messages of up to 16 MiB. */
-    private static final int MESSAGE_BYTES_MAX = 16 << 20;
-
     /** How long even a request without a wait retries, for example while a coordinator is loading. */
     private static final long RETRY_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
@@ -247,6 +244,13 @@ final class PendingReceive {
         });
     }
 
+    private int recordBytesMax() {
+        return request.getTopicsList().stream()
+                .mapToInt(context.image().get()::storedBatchBytesMax)
+                .max()
+                .orElseThrow();
+    }
+
     private CompletableFuture<ShareResponse> call(Target target, int recordsMax, int waitMs) {
         var acquire = AcquireRecords.newBuilder()
                 .addAllPartitions(target.partitions())
@@ -254,7 +258,7 @@ final class PendingReceive {
                 .setMaxRecordBytes(
                         request.getMaxMessageBytes() == 0
                                 ? MESSAGE_BYTES_DEFAULT
-                                : Math.min(MESSAGE_BYTES_MAX, request.getMaxMessageBytes()))
+                                : Math.min(recordBytesMax(), request.getMaxMessageBytes()))
                 .setMaxBytes(context.budget().responseAllowance())
                 .setLockMs(request.getLockMs())
                 // Below that level, the acknowledgements could reach a broker that ignores their offsets.

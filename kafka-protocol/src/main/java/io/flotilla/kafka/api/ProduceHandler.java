@@ -94,7 +94,11 @@ final class ProduceHandler {
             }
         }
         short acks = body.acks();
-        CompletableFuture<?> submitted = submit(body, appends, new ProduceConverter(request.version() >= ZSTD_VERSION));
+        CompletableFuture<?> submitted = submit(
+                body,
+                appends,
+                new ProduceConverter(
+                        request.version() >= ZSTD_VERSION, context.budget().batchBytesMax()));
         return new PendingResponse(
                 submitted,
                 all(appends, append -> append.consumed),

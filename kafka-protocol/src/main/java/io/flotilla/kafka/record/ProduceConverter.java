@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class ProduceConverter {
-    /** Converting holds several copies of a batch, so this is below the 64 MiB of the native API. */
+    /** Converting holds several copies of a batch, so by default this is below the 64 MiB of the native API. */
     static final int UNCOMPRESSED_BYTES_MAX = 16 << 20;
 
     /** Batches that decompress to more are converted one at a time per process; see {@link DecompressionLimit}. */
@@ -49,9 +49,16 @@ public final class ProduceConverter {
     private static final int ATTRIBUTES_LOW_BYTE = DefaultRecordBatch.LAST_OFFSET_DELTA_OFFSET - 1;
 
     private final boolean zstdAllowed;
+    private final int batchBytesMax;
     private long decompressedBytes;
 
     public ProduceConverter(boolean zstdAllowed) {
+        this(zstdAllowed, UNCOMPRESSED_BYTES_MAX);
+    }
+
+    /** @param batchBytesMax limits a batch both as it came and decompressed */
+    public ProduceConverter(boolean zstdAllowed, int batchBytesMax) {
+        this.batchBytesMax = batchBytesMax;
         this.zstdAllowed = zstdAllowed;
     }
 
@@ -78,13 +85,19 @@ public final class ProduceConverter {
             return null;
         }
         if (!isCompressed(records)) { // not pooled: every event loop runs this, and would add a buffer to the pool
-            try (var validator = new KafkaBatchValidator(0)) {
+            try (var validator = new KafkaBatchValidator(batchBytesMax)) {
                 return counted(records, validator.validate(records));
             }
         }
-        KafkaBatchValidator.Result result = VALIDATORS.validate(records);
+        KafkaBatchValidator.Result result = records.remaining() > 2 * DecompressionLimit.SMALL_BYTES_MAX
+                ? KafkaBatchValidator.Rejected.TOO_LARGE
+                : VALIDATORS.validate(records);
         if (result == KafkaBatchValidator.Rejected.TOO_LARGE) {
-            result = DecompressionLimit.run(UNCOMPRESSED_BYTES_MAX, () -> validateLarge(records));
+            result = DecompressionLimit.run(
+                    UNCOMPRESSED_BYTES_MAX,
+                    () -> validateLarge(
+                            records,
+                            records.remaining() > UNCOMPRESSED_BYTES_MAX / 2 ? batchBytesMax : UNCOMPRESSED_BYTES_MAX));
         }
         return counted(records, result);
     }
@@ -114,27 +127,32 @@ public final class ProduceConverter {
         return null;
     }
 
-    private KafkaBatchValidator.Result validateLarge(ByteBuffer records) {
-        try (var validator = new KafkaBatchValidator(UNCOMPRESSED_BYTES_MAX)) {
+    /** The buffer is allocated whole, so the largest is tried last. */
+    private KafkaBatchValidator.Result validateLarge(ByteBuffer records, int bufferBytes) {
+        try (var validator = new KafkaBatchValidator(bufferBytes)) {
             KafkaBatchValidator.Result result = validator.validate(records);
             if (!(result instanceof KafkaBatchValidator.Valid)) {
-                decompressedBytes += UNCOMPRESSED_BYTES_MAX;
+                decompressedBytes += bufferBytes;
             }
-            if (result == KafkaBatchValidator.Rejected.TOO_LARGE) {
-                throw batchTooLarge();
+            if (result != KafkaBatchValidator.Rejected.TOO_LARGE) {
+                return result;
             }
-            return result;
         }
+        if (bufferBytes == batchBytesMax) {
+            throw batchTooLarge();
+        }
+        return validateLarge(records, batchBytesMax);
     }
 
     private boolean isOverRequestLimit() {
         return decompressedBytes > BatchValidator.REQUEST_UNCOMPRESSED_BYTES_MAX;
     }
 
-    private static FlotillaException batchTooLarge() {
+    private FlotillaException batchTooLarge() {
         return error(
                 ErrorCode.MESSAGE_TOO_LARGE,
-                "the batch decompresses to more than " + UNCOMPRESSED_BYTES_MAX + " bytes; lower batch.size");
+                "the batch decompresses to more than " + batchBytesMax + " bytes"
+                        + BatchValidator.sizeRemedy(batchBytesMax));
     }
 
     /**
@@ -143,6 +161,12 @@ public final class ProduceConverter {
      * @throws FlotillaException with the outcome NOT_APPLIED
      */
     public ByteBuffer convert(ByteBuffer records) {
+        if (records.remaining() > batchBytesMax) {
+            throw error(
+                    ErrorCode.MESSAGE_TOO_LARGE,
+                    "a batch has " + records.remaining() + " bytes, this broker allows at most " + batchBytesMax
+                            + BatchValidator.sizeRemedy(batchBytesMax));
+        }
         ByteBuffer bytes = records.slice();
         DefaultRecordBatch batch = parseHeader(bytes);
         Codec codec = Codec.withId(bytes.get(ATTRIBUTES_LOW_BYTE) & BatchLayout.CODEC_MASK);
@@ -196,9 +220,9 @@ public final class ProduceConverter {
         }
         return DecompressionLimit.run(
                 UNCOMPRESSED_BYTES_MAX,
-                () -> decompress(codec, payload, UNCOMPRESSED_BYTES_MAX)
+                () -> decompress(codec, payload, batchBytesMax)
                         .map(records -> encode(batch, codec, records))
-                        .orElseThrow(ProduceConverter::batchTooLarge));
+                        .orElseThrow(this::batchTooLarge));
     }
 
     private Optional<ByteBuffer> decompress(Codec codec, ByteBuffer payload, int bytesMax) {

@@ -1,6 +1,7 @@
 package io.flotilla.kafka.record;
 
 import io.flotilla.broker.storage.segment.CorruptLogException;
+import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.LogTruncatedException;
 import io.flotilla.broker.storage.segment.SliceCursor;
@@ -259,7 +260,10 @@ public final class SliceReader {
                     return;
                 }
             } else {
-                addCopy(cursor.readBatch(), converts, expectedBytes(size, memory));
+                DecompressionLimit.runOnStored(storedBytes, () -> {
+                    addCopy(cursor.readBatch(), converts, expectedBytes(size, memory));
+                    return records;
+                });
             }
             hasRecords = true;
             gapEnd.limit(0);

@@ -9,6 +9,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +19,12 @@ import org.jspecify.annotations.Nullable;
 final class FrameReader {
     private static final int TLS_HANDSHAKE = 0x1603;
     private static final int UNAUTHENTICATED_BYTES_MAX = 64 << 10;
+
+    /** Kafka's default socket.request.max.bytes. */
+    private static final int PRODUCE_BYTES_MAX = 100 << 20;
+
+    /** Above the largest batch, because only a request that has been read can get MESSAGE_TOO_LARGE. */
+    private final int produceBytesMax;
 
     private final ByteBufAllocator allocator;
     private final MemoryBudget.Connection memory;
@@ -41,7 +48,9 @@ final class FrameReader {
     }
 
     /** @param onGranted runs on any thread when {@link #next} can continue with a frame that had to wait for memory */
-    FrameReader(ByteBufAllocator allocator, MemoryBudget.Connection memory, Runnable onGranted) {
+    FrameReader(ByteBufAllocator allocator, MemoryBudget.Connection memory, long budgetBytes, Runnable onGranted) {
+        this.produceBytesMax =
+                (int) Math.max(ListenerOptions.MESSAGE_BYTES_MAX, Math.min(PRODUCE_BYTES_MAX, budgetBytes * 2 / 5));
         this.allocator = allocator;
         this.memory = memory;
         this.account = memory.openAccount();
@@ -78,7 +87,11 @@ final class FrameReader {
             body = allocator.heapBuffer(prefix.getInt(0), prefix.getInt(0));
         }
         int before = body.writerIndex();
-        if (!fill(body)) {
+        boolean complete = fill(body);
+        if (body.isReadable(Short.BYTES) && body.getShort(0) != ApiKeys.PRODUCE.id) {
+            checkLength(prefix.getInt(0), 0, ListenerOptions.MESSAGE_BYTES_MAX);
+        }
+        if (!complete) {
             if (before == 0 || body.writerIndex() > before) {
                 account.resetStallTimer(true);
             }
@@ -101,12 +114,15 @@ final class FrameReader {
             throw new InvalidFrameException("a request before authentication has " + length + " bytes; the limit is "
                     + UNAUTHENTICATED_BYTES_MAX);
         }
-        if (length < (rawToken ? 0 : KafkaRequest.FRAME_BYTES_MIN) || length > ListenerOptions.MESSAGE_BYTES_MAX) {
-            throw new InvalidFrameException("a request has " + length + " bytes; the limits are "
-                    + KafkaRequest.FRAME_BYTES_MIN + " and " + ListenerOptions.MESSAGE_BYTES_MAX
-                    + " (see the client's max.request.size)");
-        }
+        checkLength(length, rawToken ? 0 : KafkaRequest.FRAME_BYTES_MIN, produceBytesMax);
         return length;
+    }
+
+    private static void checkLength(int length, int min, int max) {
+        if (length < min || length > max) {
+            throw new InvalidFrameException("a request has " + length + " bytes; the limits are "
+                    + KafkaRequest.FRAME_BYTES_MIN + " and " + max + " (see the client's max.request.size)");
+        }
     }
 
     private boolean fill(ByteBuf target) {

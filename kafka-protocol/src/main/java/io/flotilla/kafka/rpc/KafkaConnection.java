@@ -128,7 +128,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
         this.broker = context;
         this.memory = context.budget().connect(reason -> execute(() -> evict(reason)));
         this.account = memory.openAccount();
-        this.frames = new FrameReader(channel.alloc(), memory, () -> execute(this::advance));
+        this.frames =
+                new FrameReader(channel.alloc(), memory, context.budget().limitBytes(), () -> execute(this::advance));
         this.host = ClientSecurity.host(channel);
         this.session =
                 new SaslSession(context.security(), channel, context.data().clock(), reauthMs);

@@ -38,7 +38,7 @@ public enum BrokerConfigKey {
     NUM_PARTITIONS("num.partitions", "1", Scope.ALL, ValidValues.ints(1, 10_000)),
     DEFAULT_REPLICATION_FACTOR("default.replication.factor", "0", Scope.ALL, ValidValues.ints(0, Short.MAX_VALUE)),
     MIN_INSYNC_REPLICAS("min.insync.replicas", "2", Scope.ALL, ValidValues.ints(1, Short.MAX_VALUE)),
-    MESSAGE_MAX_BYTES("message.max.bytes", "1048588", Scope.LEADER, ValidValues.ints(1024, 16 << 20)),
+    MESSAGE_MAX_BYTES("message.max.bytes", "1048588", Scope.LEADER, ValidValues.intsFrom(1024)),
     COMPRESSION_TYPE(TopicConfigKey.COMPRESSION_TYPE),
     COMPRESSION_GZIP_LEVEL(TopicConfigKey.COMPRESSION_GZIP_LEVEL),
     COMPRESSION_LZ4_LEVEL(TopicConfigKey.COMPRESSION_LZ4_LEVEL),
@@ -223,7 +223,11 @@ public enum BrokerConfigKey {
     }
 
     /** Validates the value of a known key, and returns the error message if it is invalid. */
-    public static Optional<String> validateValue(String key, String value) {
-        return named(key).flatMap(known -> known.validValues.validate(key, value));
+    public static Optional<String> validateValue(int featureLevel, String key, String value) {
+        return named(key)
+                .flatMap(known -> known.validValues.validate(key, value))
+                .or(() -> TopicConfigKey.allowsLargeBatches(key, value)
+                        ? TopicConfigKey.needsLevel(key + "=" + value, FeatureRange.LARGE_BATCHES, featureLevel)
+                        : Optional.empty());
     }
 }

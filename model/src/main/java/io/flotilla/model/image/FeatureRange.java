@@ -113,6 +113,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: log defaults, the log cleaner's settings and connection limits are dynamic configs. */
     public static final int DYNAMIC_BROKER_KEYS = 15;
 
+    /** From this level on: batches can exceed 16 MiB. */
+    public static final int LARGE_BATCHES = 15;
+
     /** From this level on: mirrors, and their read-only topics. */
     public static final int MIRRORS = 15;
 

@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.security.SecurityImage;
 import java.util.List;
 import java.util.Map;
@@ -285,6 +286,29 @@ public record MetadataImage(
 
     private TopicsImage topicsUnder(int level, BrokerConfigsImage configs) {
         return topics.withDefaults(level >= FeatureRange.CLUSTER_DEFAULTS ? configs.topicDefaults() : TreePMap.empty());
+    }
+
+    /**
+     * The cap on max.message.bytes. Any broker may become a replica, and receive one batch from every other at once:
+     * that must fit a quarter of the smallest heap. A heap that is unknown counts as small.
+     */
+    public int batchBytesMax() {
+        long heap = brokers.byId().keySet().stream()
+                .mapToLong(brokerConfigs::heapBytes)
+                .min()
+                .orElse(0);
+        long fitting = featureLevel < FeatureRange.LARGE_BATCHES
+                ? 0
+                : heap / 4 / Math.max(4, brokers.byId().size() - 1);
+        return (int) Math.max(BatchLayout.BASE_ENTRY_BYTES, Math.min(BatchLayout.MAX_ENTRY_BYTES, fitting));
+    }
+
+    /** The largest batch that readers of a topic expect. Unlike the cap, a smaller broker does not lower it. */
+    public int storedBatchBytesMax(String topic) {
+        return BatchLayout.entryLimit(topics.named(topic)
+                .filter(known -> featureLevel >= FeatureRange.LARGE_BATCHES)
+                .map(known -> Integer.parseInt(known.value(TopicConfigKey.MAX_MESSAGE_BYTES)))
+                .orElse(0));
     }
 
     /** Most replicas that the broker may be assigned; unlimited below the feature level that enforces it. */

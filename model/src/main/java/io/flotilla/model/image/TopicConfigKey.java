@@ -6,6 +6,7 @@ import static io.flotilla.model.image.ValidValues.intsFrom;
 import static io.flotilla.model.image.ValidValues.longsFrom;
 import static io.flotilla.model.image.ValidValues.oneOf;
 
+import io.flotilla.model.record.BatchLayout;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +21,7 @@ import java.util.stream.Collectors;
 public enum TopicConfigKey {
     DURABILITY("durability", Durability.SYNCED.configValue(), oneOf("synced", "replicated")),
     MIN_INSYNC_REPLICAS("min.insync.replicas", "2", intsFrom(1)),
-    MAX_MESSAGE_BYTES("max.message.bytes", "1048588", ints(0, 16 << 20)),
+    MAX_MESSAGE_BYTES("max.message.bytes", "1048588", intsFrom(0)),
     UNCLEAN_LEADER_ELECTION_ENABLE("unclean.leader.election.enable", "false", BOOLEAN),
     MESSAGE_TIMESTAMP_TYPE("message.timestamp.type", "CreateTime", oneOf("CreateTime", "LogAppendTime")),
     SEGMENT_BYTES("segment.bytes", "134217728", intsFrom(1 << 20)),
@@ -148,9 +149,18 @@ public enum TopicConfigKey {
             return Optional.of(key + "=" + value + " is not supported with durability=replicated; create the topic"
                     + " with durability=synced, which fsyncs every batch");
         }
+        if (allowsLargeBatches(key, value)) {
+            return needsLevel(key + "=" + value, FeatureRange.LARGE_BATCHES, level);
+        }
         return wasValidBeforeKafkaParity(value)
                 ? Optional.empty()
                 : needsLevel(key + "=" + value, FeatureRange.KAFKA_PARITY, level);
+    }
+
+    /** Whether a valid topic or broker config raises the batch limit above 16 MiB. */
+    public static boolean allowsLargeBatches(String key, String value) {
+        return (key.equals(MAX_MESSAGE_BYTES.key) || key.equals("message.max.bytes"))
+                && Long.parseLong(value) > BatchLayout.BASE_ENTRY_BYTES;
     }
 
     /** Whether the value limits how long records may stay without an fsync. */
@@ -171,7 +181,7 @@ public enum TopicConfigKey {
         };
     }
 
-    private static Optional<String> needsLevel(String subject, int needed, int current) {
+    static Optional<String> needsLevel(String subject, int needed, int current) {
         return current >= needed
                 ? Optional.empty()
                 : Optional.of(subject + " needs feature level " + needed + ", the cluster is at " + current

@@ -62,7 +62,7 @@ public record TopicImage(
         return Optional.of(new CodecLevel(codec, Integer.parseInt(value(level))));
     }
 
-    private String value(TopicConfigKey key) {
+    String value(TopicConfigKey key) {
         return configs.getOrDefault(key.key(), key.valueIn(defaults));
     }
 

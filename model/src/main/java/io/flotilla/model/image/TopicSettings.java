@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.record.BatchLayout;
 import java.util.Map;
 
 /**
@@ -38,6 +39,18 @@ public record TopicSettings(
     /** The effective min ISR: the config, capped by the replication factor. */
     public int minInsyncReplicas(int replicationFactor) {
         return Math.min(minInsyncReplicas, replicationFactor);
+    }
+
+    /** Applies {@link MetadataImage#batchBytesMax}. */
+    public TopicSettings cappedBy(MetadataImage image) {
+        return maxMessageBytes <= BatchLayout.BASE_ENTRY_BYTES
+                ? this
+                : new TopicSettings(
+                        durability,
+                        minInsyncReplicas,
+                        Math.min(maxMessageBytes, image.batchBytesMax()),
+                        uncleanLeaderElection,
+                        log);
     }
 
     /** A copy that allows unclean elections, for an operator's request. */

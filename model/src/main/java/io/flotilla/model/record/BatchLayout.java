@@ -38,8 +38,11 @@ public final class BatchLayout {
     /** Size of a body with an empty payload, as in a batch from which compaction has removed all records. */
     public static final int MIN_BODY_BYTES = PAYLOAD_LENGTH + 1;
 
-    /** Largest entry, tag and length included: 16 MiB. */
-    public static final int MAX_ENTRY_BYTES = 16 << 20;
+    /** Largest entry, tag and length included: 64 MiB. */
+    public static final int MAX_ENTRY_BYTES = 64 << 20;
+
+    /** Largest entry that every release reads, and that every heap has room for. */
+    public static final int BASE_ENTRY_BYTES = 16 << 20;
 
     /** Largest payload after decompression: 64 MiB. Nothing larger is ever allocated for one batch. */
     public static final int MAX_UNCOMPRESSED_BYTES = 64 << 20;
@@ -92,6 +95,11 @@ public final class BatchLayout {
     static final byte PAYLOAD_TAG_BYTE = 0x7A;
 
     private BatchLayout() {}
+
+    /** The smaller of the two entry limits that covers this size, such as a topic's max.message.bytes. */
+    public static int entryLimit(int bytes) {
+        return bytes > BASE_ENTRY_BYTES ? MAX_ENTRY_BYTES : BASE_ENTRY_BYTES;
+    }
 
     /** How many fixed-width fields precede the payload. */
     static int fixedFieldCount() {

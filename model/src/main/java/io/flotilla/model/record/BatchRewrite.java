@@ -20,6 +20,12 @@ public final class BatchRewrite {
 
     private BatchRewrite() {}
 
+    /** The size limit of a rewritten batch, which must stay readable for every release that reads the original. */
+    public static int entryBytesMax(BatchView batch) {
+        return BatchLayout.entryLimit(
+                Math.max(batch.sizeBytes(), batch.isKafkaEncoded() ? batch.uncompressedSize() : 0));
+    }
+
     /** The batch without its records; it keeps the producer state. */
     public static ByteBuffer emptied(BatchView batch) {
         var fields = new BatchFields()
@@ -86,7 +92,7 @@ public final class BatchRewrite {
         var compressed = Compression.compress(codec, plain);
         boolean smaller = compressed.length() < plain.length();
         var payload = smaller ? compressed : plain;
-        if (BatchLayout.MAX_PREFIX_BYTES + payload.length() > BatchLayout.MAX_ENTRY_BYTES) {
+        if (BatchLayout.MAX_PREFIX_BYTES + payload.length() > entryBytesMax(batch)) {
             return null;
         }
         var fields = new BatchFields()

@@ -181,13 +181,14 @@ public final class BatchValidator {
     }
 
     private BatchView reencode(BatchView batch, ByteBuffer records) {
-        int room = Math.min(batchBytesMax, BatchLayout.MAX_ENTRY_BYTES - reencodedBytes);
+        int requestBytesMax = Math.max(batchBytesMax, BatchLayout.BASE_ENTRY_BYTES);
+        int room = Math.min(batchBytesMax, requestBytesMax - reencodedBytes);
         ByteBuffer entry = BatchRewrite.withPayload(batch, Compression.portable(batch, records, room));
         if (entry.remaining() > room) {
             throw new CorruptBatchException(
                     tooLarge("re-encoded for all clients to read, it has at least " + entry.remaining()
                             + " bytes; max.message.bytes of the topic allows " + batchBytesMax + " and one request "
-                            + BatchLayout.MAX_ENTRY_BYTES
+                            + requestBytesMax
                             + ". Send less, or a single frame (LZ4: with independent blocks)"));
         }
         reencodedBytes += entry.remaining();
@@ -210,7 +211,16 @@ public final class BatchValidator {
     }
 
     public static BatchDefect batchTooLarge(int bytes, int batchBytesMax) {
-        return tooLarge("a batch has " + bytes + " bytes, max.message.bytes of the topic allows " + batchBytesMax);
+        return tooLarge("a batch has " + bytes + " bytes, max.message.bytes of the topic allows " + batchBytesMax
+                + sizeRemedy(batchBytesMax));
+    }
+
+    /** Ends an error message about a limit that the brokers' memory may have lowered. */
+    public static String sizeRemedy(int batchBytesMax) {
+        return batchBytesMax < BatchLayout.BASE_ENTRY_BYTES
+                ? ""
+                : "; send less, or raise max.message.bytes. Above 16 MiB it is capped at 64 MiB, and by the memory of"
+                        + " the smallest broker: raise FLOTILLA_HEAP and restart at feature level 15 (see limits.md)";
     }
 
     static BatchDefect missingLibrary(@Nullable Codec codec, Error cause) {

@@ -45,7 +45,7 @@ final class KafkaBatchRewrite {
         Codec codec = Objects.requireNonNull(batch.codec());
         ByteBuffer entry = entry(header, codec, Compression.compress(codec, plain), plain.length());
         BatchPatch.assign(BatchView.at(entry, 0), batch.baseOffset(), batch.leaderEpoch(), batch.appendTimeMs());
-        return entry.limit() > BatchLayout.MAX_ENTRY_BYTES ? null : entry;
+        return entry.limit() > BatchRewrite.entryBytesMax(batch) ? null : entry;
     }
 
     /** Writes the current record with its timestamp relative to this base, and returns the position after it. */

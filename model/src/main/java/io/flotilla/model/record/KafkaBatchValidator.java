@@ -13,9 +13,10 @@ public final class KafkaBatchValidator implements AutoCloseable {
     public static final int HEADERS_PER_RECORD_MAX = 65_536;
 
     /** Size limit after conversion to protobuf; below the entry limit, since compression can enlarge data. */
-    static final int PROTOBUF_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES / 16 * 15;
+    static final int PROTOBUF_BYTES_MAX = BatchLayout.BASE_ENTRY_BYTES / 16 * 15;
 
     private final KafkaDecompressor decompressor;
+    private final int protobufBytesMax;
 
     public sealed interface Result {}
 
@@ -36,8 +37,12 @@ public final class KafkaBatchValidator implements AutoCloseable {
         IRREGULAR
     }
 
-    /** @param uncompressedBytesMax the size of the buffer, which the first compressed batch allocates */
+    /**
+     * @param uncompressedBytesMax the size of the buffer, which the first compressed batch allocates. Above 16 MiB, it
+     *     also lets batches of nearly that size pass
+     */
     public KafkaBatchValidator(int uncompressedBytesMax) {
+        this.protobufBytesMax = Math.max(PROTOBUF_BYTES_MAX, uncompressedBytesMax / 16 * 15);
         this.decompressor = new KafkaDecompressor(uncompressedBytesMax);
     }
 
@@ -63,7 +68,7 @@ public final class KafkaBatchValidator implements AutoCloseable {
     /** Validates only the records of a non-empty batch, whose offsets may have gaps. Changes nothing. */
     public Result validateRecords(ByteBuffer batch) {
         Codec codec = Codec.withId(batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.CODEC_MASK);
-        if (codec == null || batch.limit() > PROTOBUF_BYTES_MAX) {
+        if (codec == null || batch.limit() > protobufBytesMax) {
             return Rejected.IRREGULAR;
         }
         ByteBuffer records = batch.slice(KafkaBatch.HEADER_BYTES, batch.limit() - KafkaBatch.HEADER_BYTES);
@@ -74,14 +79,17 @@ public final class KafkaBatchValidator implements AutoCloseable {
             }
             records = decompressor.output(size);
         }
-        Valid valid = scan(batch, records);
+        Valid valid = scan(batch, records, protobufBytesMax);
         return valid == null ? Rejected.IRREGULAR : valid;
     }
 
     /** Scans an uncompressed entry whose headers are valid. Throws CorruptBatchException instead of correcting it. */
     static Valid scanEntry(BatchView entry) {
         ByteBuffer batch = entry.payload();
-        Valid valid = scan(batch, batch.slice(KafkaBatch.HEADER_BYTES, batch.limit() - KafkaBatch.HEADER_BYTES));
+        Valid valid = scan(
+                batch,
+                batch.slice(KafkaBatch.HEADER_BYTES, batch.limit() - KafkaBatch.HEADER_BYTES),
+                PROTOBUF_BYTES_MAX);
         if (valid == null || valid.maxTimestampMs() != entry.maxTimestampMs()) {
             throw new CorruptBatchException(new BatchDefect(
                     BatchDefect.Kind.BAD_RECORDS,
@@ -90,15 +98,15 @@ public final class KafkaBatchValidator implements AutoCloseable {
         return valid;
     }
 
-    private static @Nullable Valid scan(ByteBuffer batch, ByteBuffer records) {
+    private static @Nullable Valid scan(ByteBuffer batch, ByteBuffer records, int protobufBytesMax) {
         var scan = new KafkaRecordScan(records, batch.getLong(KafkaBatch.BASE_TIMESTAMP_MS));
         return scan.isRegular(batch.getInt(KafkaBatch.RECORD_COUNT), batch.getInt(KafkaBatch.LAST_OFFSET_DELTA))
-                        && scan.protobufBytesMax() <= PROTOBUF_BYTES_MAX
+                        && scan.protobufBytesMax() <= protobufBytesMax
                 ? scan.summary()
                 : null;
     }
 
-    private static boolean hasRegularHeader(ByteBuffer batch) {
+    private boolean hasRegularHeader(ByteBuffer batch) {
         if (batch.limit() <= KafkaBatch.HEADER_BYTES
                 || batch.get(KafkaBatch.MAGIC) != KafkaBatch.MAGIC_VALUE
                 || batch.getInt(KafkaBatch.LENGTH) != batch.limit() - KafkaBatch.LEADER_EPOCH) {

@@ -13,8 +13,6 @@ import org.xerial.snappy.SnappyError;
  * Not thread-safe.
  */
 public final class Recompression {
-    /** How much larger than the request the result may be. */
-    private static final int GROWTH_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES;
 
     private static final int HEADER_BYTES_MAX = BatchLayout.MAX_PREFIX_BYTES + KafkaBatch.HEADER_BYTES;
 
@@ -49,7 +47,12 @@ public final class Recompression {
             bytes += Math.max(batch.sizeBytes(), HEADER_BYTES_MAX + payload);
             at = batch.end();
         }
-        return differs ? Math.min(bytes, (long) request.remaining() + GROWTH_BYTES_MAX) : 0;
+        return differs ? Math.min(bytes, (long) request.remaining() + growthBytesMax(batchBytesMax)) : 0;
+    }
+
+    /** How much larger than the request the result may be. */
+    private static int growthBytesMax(int batchBytesMax) {
+        return Math.max(batchBytesMax, BatchLayout.BASE_ENTRY_BYTES);
     }
 
     /**
@@ -94,16 +97,17 @@ public final class Recompression {
         int payloadBytes = payload.length() + (batch.isKafkaEncoded() ? KafkaBatch.HEADER_BYTES : 0);
         int entryBytes = KafkaBatch.prefixBytes(payloadBytes) + payloadBytes;
         if ((batch.isKafkaEncoded() ? payloadBytes : entryBytes) > batchBytesMax
-                || entryBytes > BatchLayout.MAX_ENTRY_BYTES) {
+                || entryBytes > BatchLayout.entryLimit(batchBytesMax)) {
             return tooLarge(
                     batch,
                     "a batch with " + records.limit() + " bytes of records exceeds the " + batchBytesMax
                             + " bytes that max.message.bytes allows; send smaller batches, or change either config");
         }
-        if (growthBytes + entryBytes - batch.sizeBytes() > GROWTH_BYTES_MAX) {
+        if (growthBytes + entryBytes - batch.sizeBytes() > growthBytesMax(batchBytesMax)) {
             return tooLarge(
                     batch,
-                    "the batches grow by more than " + GROWTH_BYTES_MAX + " bytes; send them in several requests");
+                    "the batches grow by more than " + growthBytesMax(batchBytesMax)
+                            + " bytes; send them in several requests");
         }
         if (batch.isKafkaEncoded()) {
             return KafkaBatchRewrite.entry(batch.payload(), target.codec(), payload, records.limit());

@@ -138,7 +138,7 @@ class BatchCheckTest {
     @Test
     void hugeLengthIsRejectedWithoutReadingTheBody() {
         var huge = ByteBuffer.wrap(new byte[] {0x0A, (byte) 0xFF, (byte) 0xFF, (byte) 0xFF, (byte) 0xFF, 0x07, 9});
-        assertDefect(BatchCheck.stored(huge, 0, huge.limit()), Kind.TOO_LARGE, "2147483653", "16777216");
+        assertDefect(BatchCheck.stored(huge, 0, huge.limit()), Kind.TOO_LARGE, "2147483653", "67108864");
         var endless = ByteBuffer.wrap(new byte[] {0x0A, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1});
         assertDefect(BatchCheck.stored(endless, 0, endless.limit()), Kind.NOT_CANONICAL, "below 2^31");
     }
@@ -150,15 +150,15 @@ class BatchCheckTest {
                         .build()
                         .limit()
                 - (8 << 20);
-        var largest = new RecordBatchBuilder(Codec.NONE, 17 << 20)
+        var largest = new RecordBatchBuilder(Codec.NONE, 65 << 20)
                 .add(0, null, new byte[BatchLayout.MAX_ENTRY_BYTES - overhead])
                 .build();
         assertThat(largest.limit()).isEqualTo(BatchLayout.MAX_ENTRY_BYTES);
         assertThat(BatchCheck.produced(largest, 0, largest.limit())).isNull();
-        var larger = new RecordBatchBuilder(Codec.NONE, 17 << 20)
+        var larger = new RecordBatchBuilder(Codec.NONE, 65 << 20)
                 .add(0, null, new byte[BatchLayout.MAX_ENTRY_BYTES - overhead + 1])
                 .build();
-        assertDefect(BatchCheck.produced(larger, 0, larger.limit()), Kind.TOO_LARGE, "16777217");
+        assertDefect(BatchCheck.produced(larger, 0, larger.limit()), Kind.TOO_LARGE, "67108865");
     }
 
     @Test

@@ -25,13 +25,13 @@ final class ForeignKeys {
     private static final Map<String, String> IGNORED = Map.of(
             "Flotilla sizes its own threads, queues and socket buffers",
             """
-            num.replica.alter.log.dirs.threads queued.max.requests queued.max.request.bytes
+            num.replica.alter.log.dirs.threads queued.max.requests queued.max.request.bytes socket.request.max.bytes
             socket.listen.backlog.size socket.receive.buffer.bytes socket.send.buffer.bytes
             replica.socket.receive.buffer.bytes offsets.load.buffer.size log.cleaner.io.buffer.size
             log.cleaner.io.buffer.load.factor fetch.purgatory.purge.interval.requests
             producer.purgatory.purge.interval.requests share.fetch.purgatory.purge.interval.requests""",
             "the limit is fixed; see docs/reference/limits.md",
-            "socket.request.max.bytes group.share.max.size group.share.max.share.sessions",
+            "group.share.max.size group.share.max.share.sessions",
             "Flotilla's replication and quorum have their own timing and sizes",
             """
             replica.fetch.backoff.ms replica.fetch.min.bytes

@@ -427,7 +427,8 @@ public enum ServerKey {
             ValueCheck.between(0, Integer.MAX_VALUE),
             "when producer state is full, a leader rejects new producers rather than evict one that has been idle "
                     + "for less than this"),
-    MESSAGE_MAX_BYTES("message.max.bytes", "1048588", ValueCheck.between(1024, 16 << 20), "maximum record batch size"),
+    MESSAGE_MAX_BYTES(
+            "message.max.bytes", "1048588", ValueCheck.between(1024, Integer.MAX_VALUE), "maximum record batch size"),
     COMPRESSION_TYPE(TopicConfigKey.COMPRESSION_TYPE),
     COMPRESSION_GZIP_LEVEL(TopicConfigKey.COMPRESSION_GZIP_LEVEL),
     COMPRESSION_LZ4_LEVEL(TopicConfigKey.COMPRESSION_LZ4_LEVEL),

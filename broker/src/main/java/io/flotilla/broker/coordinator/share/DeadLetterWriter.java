@@ -6,7 +6,6 @@ import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.model.image.ShareGroupConfig;
-import io.flotilla.model.record.BatchLayout;
 import io.flotilla.proto.v1.ConsumedRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,11 +33,11 @@ final class DeadLetterWriter {
     /** A larger record is copied only once its memory is reserved. */
     private static final int SMALL_BYTES_MAX = 2 << 20;
 
-    /** A larger record is not copied, since no batch may hold it and the dead letter's headers. */
-    private static final int RECORD_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES - (16 << 10);
+    /** A record is copied only if its batch has this much room for the dead letter's headers. */
+    private static final int HEADERS_BYTES = 16 << 10;
 
     /** The source batch, the record, and the batch of its dead letter. */
-    private static final long LARGE_COPY_BYTES = 3L * BatchLayout.MAX_ENTRY_BYTES;
+    private static final long LARGE_COPIES = 3;
 
     /** With this many stuck records, later dead letters wait too. */
     private static final int STUCK_MAX = 1_000;
@@ -112,13 +111,14 @@ final class DeadLetterWriter {
             ShareGroupConfig config,
             List<DeadLetter> letters,
             Map<Long, DeadLetterSink.Failure> failed) {
+        int batchBytesMax = context.ports.image().get().storedBatchBytesMax(context.topic);
         var granted = new CompletableFuture<Boolean>();
         MemoryPool.Lease lease = largeLetters.acquire(
-                LARGE_COPY_BYTES, () -> context.loop.execute(() -> granted.complete(context.isClosed())));
+                LARGE_COPIES * batchBytesMax, () -> context.loop.execute(() -> granted.complete(context.isClosed())));
         return granted.thenCompose(closed -> closed
                         ? CompletableFuture.<ShareLogReader.Read>failedFuture(
                                 ShareErrors.unloaded("it was unloaded").exception())
-                        : write(reader, config, letters, failed, RECORD_BYTES_MAX))
+                        : write(reader, config, letters, failed, batchBytesMax - HEADERS_BYTES))
                 .whenComplete((read, failure) -> lease.release());
     }
 
@@ -156,7 +156,7 @@ final class DeadLetterWriter {
         letters.forEach(letter -> byOffset.put(letter.offset(), letter));
         ShareLogReader.Read read = reader.read(
                 List.copyOf(byOffset.keySet()), context.topic, letters.get(0).sizeBytes(), bytesMax);
-        if (bytesMax < RECORD_BYTES_MAX && !read.tooLarge().isEmpty()) {
+        if (bytesMax <= SMALL_BYTES_MAX && !read.tooLarge().isEmpty()) {
             return new Copies(read, List.of());
         }
         Map<Long, ConsumedRecord.Builder> records = new TreeMap<>();

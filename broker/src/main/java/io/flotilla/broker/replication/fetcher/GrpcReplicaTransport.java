@@ -5,7 +5,9 @@ import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.proto.internal.v1.FetchReplicaRequest;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.grpc.CallOptions;
+import io.grpc.ClientStreamTracer;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 
 /**
@@ -30,10 +32,32 @@ public final class GrpcReplicaTransport implements ReplicaTransport {
     public Stream open(ReplicaStreamParams params, long creditBytes, Events events) {
         ManagedChannel channel = channels.to(params.leaderEndpoint());
         GrpcReplicaStream stream = new GrpcReplicaStream(
-                channel.newCall(method, OPTIONS),
+                channel.newCall(method, OPTIONS.withStreamTracerFactory(progress(events))),
                 events,
                 failure -> channels.failed(params.leaderEndpoint(), channel, failure));
         stream.start(params, creditBytes);
         return stream;
+    }
+
+    /** Each MiB of a response counts as a heartbeat, because a large batch can take longer than the idle timeout. */
+    private static ClientStreamTracer.Factory progress(Events events) {
+        var tracer = new ClientStreamTracer() {
+            private long receivedBytes;
+
+            @Override
+            public void inboundWireSize(long bytes) {
+                receivedBytes += bytes;
+                if (receivedBytes >= 1 << 20) {
+                    receivedBytes = 0;
+                    events.onHeartbeat();
+                }
+            }
+        };
+        return new ClientStreamTracer.Factory() {
+            @Override
+            public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+                return tracer;
+            }
+        };
     }
 }

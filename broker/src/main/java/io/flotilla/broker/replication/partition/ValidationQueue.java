@@ -265,7 +265,11 @@ final class ValidationQueue {
         private int storedBytesMax() {
             return request.kafka() == null
                     ? batchBytesMax
-                    : Math.min(BatchLayout.MAX_ENTRY_BYTES, CONVERSION_GROWTH_MAX * batchBytesMax);
+                    : Math.min(
+                            BatchLayout.entryLimit(batchBytesMax),
+                            Math.min(
+                                    CONVERSION_GROWTH_MAX * batchBytesMax,
+                                    batchBytesMax + BatchLayout.BASE_ENTRY_BYTES));
         }
 
         void finish() {

@@ -87,7 +87,7 @@ public final class ReplicaChanges {
             this.brokers = image.brokers();
             this.registered = registered;
             this.topic = topic;
-            this.settings = topic.map(TopicImage::settings);
+            this.settings = topic.map(known -> known.settings().cappedBy(image));
             this.compression = topic.flatMap(known -> known.compression(image.featureLevel()));
         }
     }
@@ -109,6 +109,7 @@ public final class ReplicaChanges {
                 changedBrokers(change.before().brokers(), change.after().brokers());
         if (change.delta().isEmpty()
                 || change.changesTopicDefaults()
+                || change.before().batchBytesMax() != change.after().batchBytesMax()
                 || !ownDefaults(change.before()).equals(ownDefaults(change.after()))
                 || change.before().featureLevel() != change.after().featureLevel()) {
             replicas.keySet().forEach(add);

@@ -1,6 +1,7 @@
 package io.flotilla.broker.request.network;
 
 import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.MessageBytes;
 import io.flotilla.model.wire.OutgoingMarshaller;
@@ -85,7 +86,7 @@ public final class ClientTransport {
         return builder.directExecutor()
                 .compressorRegistry(compressors)
                 .decompressorRegistry(advertised)
-                .maxInboundMessageSize(messageBytesMax)
+                .maxInboundMessageSize(messageBytesMax + BatchLayout.MAX_ENTRY_BYTES) // RequestReader has the limit
                 .flowControlWindow(RequestReader.INITIAL_WINDOW_BYTES)
                 .protocolNegotiator(new Negotiator(InternalProtocolNegotiators.serverPlaintext(), kafka));
     }
@@ -143,8 +144,9 @@ public final class ClientTransport {
         streams.addAndGet(delta);
     }
 
+    /** Grows with the largest batch that is allowed. */
     int messageBytesMax() {
-        return messageBytesMax;
+        return messageBytesMax + budget.batchBytesMax() - BatchLayout.BASE_ENTRY_BYTES;
     }
 
     ResponseWriters writers() {

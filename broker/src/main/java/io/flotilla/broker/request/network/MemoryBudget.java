@@ -101,6 +101,7 @@ public final class MemoryBudget {
     private int smallestWaitingBytes = Integer.MAX_VALUE;
 
     private long evictions;
+    private volatile int batchBytesMax = BatchLayout.BASE_ENTRY_BYTES;
 
     private record StallTimer(Account account, long progressNanos) {}
 
@@ -121,6 +122,16 @@ public final class MemoryBudget {
 
     public long limitBytes() {
         return limitBytes;
+    }
+
+    /** The largest batch that a client may send to any topic. */
+    public int batchBytesMax() {
+        return batchBytesMax;
+    }
+
+    /** Sets {@link #batchBytesMax}, as far as a quarter of this budget allows. */
+    public void allowBatchesOf(int bytes) {
+        batchBytesMax = (int) Math.max(BatchLayout.BASE_ENTRY_BYTES, Math.min(bytes, limitBytes / 4));
     }
 
     public long usedBytes() {

@@ -188,7 +188,8 @@ final class RequestReader implements CallMemory {
                     ErrorCode.MESSAGE_TOO_LARGE,
                     "the request has " + length + " bytes, the limit is "
                             + connection.transport().messageBytesMax()
-                            + "; send smaller batches, or fewer per request");
+                            + "; send smaller batches, or fewer per request. The limit follows max.message.bytes and"
+                            + " the brokers' memory (see limits.md)");
             return false;
         }
         if (!reserve(target, (int) length)) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.rpc;
 
+import io.flotilla.model.record.BatchLayout;
 import io.grpc.Codec;
 import io.grpc.DecompressorRegistry;
 import io.grpc.ServerServiceDefinition;
@@ -11,8 +12,12 @@ import java.util.concurrent.TimeUnit;
 
 /** Options for a broker's gRPC listeners. */
 public final class ListenerOptions {
-    /** The inbound message size limit: the largest batch plus its surrounding fields. */
-    public static final int MESSAGE_BYTES_MAX = (16 << 20) + (64 << 10);
+    /** The inbound message size limit: a batch plus its surrounding fields. */
+    public static final int MESSAGE_BYTES_MAX = BatchLayout.BASE_ENTRY_BYTES + (64 << 10);
+
+    /** The same between brokers, which take every batch that another has accepted. */
+    static final int PEER_MESSAGE_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES + (64 << 10);
+
     /** The HTTP/2 flow control window, also for leaders' responses to followers. */
     public static final int WINDOW_BYTES = 8 << 20;
 
@@ -38,6 +43,7 @@ public final class ListenerOptions {
             NettyServerBuilder builder, List<ServerServiceDefinition> services) {
         return configure(builder, services)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, PEER_WATER_MARK)
+                .maxInboundMessageSize(PEER_MESSAGE_BYTES_MAX)
                 .maxConcurrentCallsPerConnection(Integer.MAX_VALUE)
                 .maxRstFramesPerWindow(Integer.MAX_VALUE, 1);
     }

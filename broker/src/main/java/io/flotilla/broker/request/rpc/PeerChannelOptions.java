@@ -17,7 +17,7 @@ public final class PeerChannelOptions {
     public static NettyChannelBuilder configure(NettyChannelBuilder builder) {
         return builder.directExecutor()
                 .flowControlWindow(ListenerOptions.WINDOW_BYTES)
-                .maxInboundMessageSize(ListenerOptions.MESSAGE_BYTES_MAX)
+                .maxInboundMessageSize(ListenerOptions.PEER_MESSAGE_BYTES_MAX)
                 .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .disableRetry();

@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
  */
 final class ChannelFile implements DiskFile {
     private static final Logger LOG = LoggerFactory.getLogger(ChannelFile.class);
+    /** The JDK copies a heap buffer through a direct one of the same size, which the thread then keeps. */
+    private static final int HEAP_IO_BYTES_MAX = 2 << 20;
+
     private static final boolean LINUX = System.getProperty("os.name", "").equals("Linux");
     private static final Path NULL_DEVICE = Path.of("/dev/null");
 
@@ -120,10 +123,11 @@ final class ChannelFile implements DiskFile {
         var channel = acquire();
         try {
             while (target.hasRemaining()) {
-                int count = channel.read(target, position + total);
+                int count = channel.read(nextPart(target), position + total);
                 if (count < 0) {
                     break;
                 }
+                target.position(target.position() + count);
                 total += count;
             }
             return total;
@@ -132,6 +136,14 @@ final class ChannelFile implements DiskFile {
         } finally {
             release();
         }
+    }
+
+    private static boolean isOversized(ByteBuffer buffer) {
+        return !buffer.isDirect() && buffer.remaining() > HEAP_IO_BYTES_MAX;
+    }
+
+    private static ByteBuffer nextPart(ByteBuffer buffer) {
+        return buffer.slice(buffer.position(), isOversized(buffer) ? HEAP_IO_BYTES_MAX : buffer.remaining());
     }
 
     @Override
@@ -164,7 +176,9 @@ final class ChannelFile implements DiskFile {
             }
             int first = 0;
             while (first < buffers.length) {
-                if (buffers[first].hasRemaining()) {
+                if (isOversized(buffers[first])) {
+                    buffers[first].position(buffers[first].position() + channel.write(nextPart(buffers[first])));
+                } else if (buffers[first].hasRemaining()) {
                     channel.write(buffers, first, buffers.length - first);
                 } else {
                     first++;

@@ -1,5 +1,6 @@
 package io.flotilla.broker.storage.segment;
 
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import java.util.concurrent.locks.Lock;
@@ -17,6 +18,9 @@ public final class DecompressionLimit {
 
     private static final Lock LARGE = new ReentrantLock(true);
 
+    /** Taken before LARGE. */
+    private static final Lock STORED = new ReentrantLock(true);
+
     private DecompressionLimit() {}
 
     /** Runs work that reads the records of a batch; see {@link #run(long, Supplier)}. */
@@ -26,14 +30,20 @@ public final class DecompressionLimit {
 
     /** Runs work that decompresses this many bytes. It must do no I/O and must not retain the records. */
     public static <T> T run(long bytes, Supplier<T> work) {
-        if (bytes <= SMALL_BYTES_MAX) {
-            return work.get();
-        }
-        LARGE.lock();
+        return bytes <= SMALL_BYTES_MAX ? work.get() : locked(LARGE, work);
+    }
+
+    /** Runs work that reads this many stored bytes into the heap. Above 16 MiB, one thread at a time does so. */
+    public static <T> T runOnStored(long bytes, Supplier<T> work) {
+        return bytes <= BatchLayout.BASE_ENTRY_BYTES ? work.get() : locked(STORED, work);
+    }
+
+    private static <T> T locked(Lock lock, Supplier<T> work) {
+        lock.lock();
         try {
             return work.get();
         } finally {
-            LARGE.unlock();
+            lock.unlock();
         }
     }
 }

@@ -6,8 +6,10 @@ import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,20 +42,39 @@ public final class SegmentScan {
         this.chunk.limit(0);
     }
 
-    /** Visits valid batches and returns the first defect, or null at the end of the file. */
+    /**
+     * Visits valid batches and returns the first defect, or null at the end of the file. Concurrent scans take turns
+     * with batches above 16 MiB, so that a broker with a small heap can recover them.
+     */
     public @Nullable BatchDefect run(Consumer<BatchView> visitor) {
-        return runWhile(batch -> {
+        Predicate<BatchView> visitOne = batch -> {
             visitor.accept(batch);
-            return true;
-        });
+            return false;
+        };
+        Supplier<Optional<BatchDefect>> step = () -> {
+            var defect = Optional.ofNullable(runWhile(visitOne));
+            if (chunk.capacity() > BatchLayout.BASE_ENTRY_BYTES) {
+                chunk = ByteBuffer.allocate(CHUNK_BYTES).limit(0);
+            }
+            return defect;
+        };
+        BatchDefect defect = null;
+        while (defect == null && position < fileBytes) {
+            defect = checkPrefix();
+            if (defect == null) {
+                defect = DecompressionLimit.runOnStored(
+                                BatchView.at(chunk, at()).sizeBytes(), step)
+                        .orElse(null);
+            }
+        }
+        return defect;
     }
 
-    /** As {@link #run}, but stops when the visitor returns false. */
+    /** As {@link #run}, but never waits, and stops when the visitor returns false. */
     public @Nullable BatchDefect runWhile(Predicate<BatchView> visitor) {
         boolean more = true;
         while (more && position < fileBytes) {
-            load(Math.min(BatchLayout.MAX_PREFIX_BYTES, fileBytes - position));
-            var defect = BatchCheck.prefix(chunk, at(), chunk.limit(), fileBytes - position);
+            var defect = checkPrefix();
             if (defect == null) {
                 load(BatchView.at(chunk, at()).sizeBytes());
                 defect = BatchCheck.stored(chunk, at(), chunk.limit());
@@ -71,6 +92,11 @@ public final class SegmentScan {
             epoch = batch.leaderEpoch();
         }
         return null;
+    }
+
+    private @Nullable BatchDefect checkPrefix() {
+        load(Math.min(BatchLayout.MAX_PREFIX_BYTES, fileBytes - position));
+        return BatchCheck.prefix(chunk, at(), chunk.limit(), fileBytes - position);
     }
 
     private @Nullable BatchDefect misplaced(BatchView batch) {

@@ -31,7 +31,8 @@ class OversizedRewriteTest {
         byte[][] values = new byte[RECORDS][];
         Arrays.fill(values, new byte[1]);
         values[1] = null;
-        values[2] = new byte[BatchLayout.MAX_ENTRY_BYTES - Batches.kafka(values).remaining() - 50];
+        values[2] =
+                new byte[BatchLayout.BASE_ENTRY_BYTES - Batches.kafka(values).remaining() - 50];
         return at(0, Batches.kafka(values));
     }
 

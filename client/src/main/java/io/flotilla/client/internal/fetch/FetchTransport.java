@@ -4,6 +4,7 @@ import io.flotilla.client.internal.routing.Location;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.BatchLayout;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends the consumer's fetch and offset requests. Called by the client's loop, which also runs the listeners. */
 public interface FetchTransport {
     /** The message size limit: large enough for a response that contains the largest allowed batch. */
-    int MESSAGE_BYTES_MAX = (16 << 20) + (64 << 10);
+    int MESSAGE_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES + (64 << 10);
 
     /** Opens a stream. All failures, including a failure to connect, go to the listener. */
     FetchStream open(Endpoint broker, StreamListener listener);

@@ -42,7 +42,8 @@ public final class BrokerConfigs {
             Optional<String> invalid = BrokerConfigKey.validateKey(id, change.getKey())
                     .or(() -> unsupported(draft.image(), id, change.getKey()))
                     .or(() -> change.hasValue()
-                            ? BrokerConfigKey.validateValue(change.getKey(), change.getValue())
+                            ? BrokerConfigKey.validateValue(
+                                    draft.image().featureLevel(), change.getKey(), change.getValue())
                             : Optional.empty());
             if (invalid.isPresent()) {
                 return refused(ErrorCode.INVALID_CONFIG, invalid.get());

@@ -45,6 +45,10 @@ record BatchConversion(long offset, int bytesMax, int batchBytesMax, boolean acc
      * @throws FlotillaException if the first batch cannot be converted or does not fit
      */
     Result convert(SliceCursor cursor, int allowanceBytes) {
+        return DecompressionLimit.runOnStored(cursor.slice().length(), () -> convertBatches(cursor, allowanceBytes));
+    }
+
+    private Result convertBatches(SliceCursor cursor, int allowanceBytes) {
         LogSlice slice = cursor.slice();
         int limit = Math.min(bytesMax, allowanceBytes);
         ByteBuffer output = ByteBuffer.allocate(Math.min(limit, slice.length() + slice.length() / 16));
@@ -63,6 +67,9 @@ record BatchConversion(long offset, int bytesMax, int batchBytesMax, boolean acc
                         output.position() == 0 ? convertFirst(batch) : tryConvert(batch, limit - output.position());
                 if (bytes == null) {
                     break;
+                }
+                if (bytes.remaining() > BatchLayout.BASE_ENTRY_BYTES) {
+                    return new Result(bytes, 1); // only a first batch is this large; saves a copy
                 }
                 entry = BatchView.at(bytes, 0);
                 converted++;
@@ -142,7 +149,7 @@ record BatchConversion(long offset, int bytesMax, int batchBytesMax, boolean acc
     /** Null if the result exceeds the given size, or the limits that clients expect of every batch. */
     private static @Nullable ByteBuffer toProtobuf(BatchView batch, int entryBytesMax) {
         ByteBuffer entry = DecompressionLimit.run(batch, () -> BatchRewrite.toProtobuf(batch));
-        boolean fits = entry.remaining() <= Math.min(entryBytesMax, BatchLayout.MAX_ENTRY_BYTES)
+        boolean fits = entry.remaining() <= Math.min(entryBytesMax, BatchRewrite.entryBytesMax(batch))
                 && BatchView.at(entry, 0).uncompressedSize() <= BatchLayout.MAX_UNCOMPRESSED_BYTES;
         return fits ? entry : null;
     }
