@@ -156,7 +156,10 @@ public record ProducerConfig(
                 values.number(BUFFER_MEMORY, 1, Long.MAX_VALUE),
                 values.number(MAX_BLOCK_MS, 0, Integer.MAX_VALUE),
                 Codec.valueOf(codec.toUpperCase(Locale.ROOT)),
-                values.isGiven(BATCH_SIZE) ? 0 : (int) values.number(MAX_REQUEST_SIZE, 1, REQUEST_BYTES_MAX));
+                values.isGiven(BATCH_SIZE)
+                        ? 0
+                        : (int) Math.min(
+                                BatchLayout.BASE_ENTRY_BYTES, values.number(MAX_REQUEST_SIZE, 1, REQUEST_BYTES_MAX)));
     }
 
     private static ProducerSettings.Delivery delivery(ConfigValues values, ClientConfig client) {

@@ -8,11 +8,14 @@ import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicSettings;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.SetStaticConfigsCommand;
+import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
+import io.flotilla.quorum.command.decision.Draft;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +26,42 @@ class ClusterDefaultsTest {
     private static final String MIN_ISR = "min.insync.replicas";
 
     private TestCluster cluster = TestCluster.of(3);
+
+    @Test
+    void logDefaultsAndLargeBatchesWaitForTheirFeatureLevel() {
+        for (int level : List.of(14, 15)) {
+            var at = TestCluster.atLevel(level, 1);
+            for (String change : List.of(
+                    "-1 log.retention.ms 1",
+                    "1 max.connections 1",
+                    "1 message.max.bytes 2000",
+                    "-1 message.max.bytes 16777217")) {
+                String[] parts = change.split(" ", -1);
+                var error = BrokerConfigs.alter(
+                        new Draft(at.image()),
+                        parts[0].replace("-1", ""),
+                        List.of(ConfigChange.newBuilder()
+                                .setKey(parts[1])
+                                .setValue(parts[2])
+                                .build()));
+                assertThat(error.isPresent()).as("%s at %d", change, level).isEqualTo(level == 14);
+            }
+            assertThat(TopicConfigKey.validate(level, "max.message.bytes", "16777217", Map.of())
+                            .isPresent())
+                    .isEqualTo(level == 14);
+        }
+    }
+
+    @Test
+    void theBatchLimitFollowsTheSmallestHeap() {
+        var at = TestCluster.of(2);
+        at.accepted(TestCluster.register(at.newIncarnation(1, true).setHeapBytes(8L << 30)));
+        assertThat(at.image().batchBytesMax()).as("broker 2's heap is unknown").isEqualTo(16 << 20);
+        at.accepted(TestCluster.register(at.newIncarnation(2, true).setHeapBytes(512 << 20)));
+        assertThat(at.image().batchBytesMax()).isEqualTo(32 << 20);
+        at.accepted(TestCluster.register(at.newIncarnation(2, true).setHeapBytes(8L << 30)));
+        assertThat(at.image().batchBytesMax()).isEqualTo(64 << 20);
+    }
 
     @Test
     void overrideBeatsDynamicDefaultWhichBeatsStaticDefault() {

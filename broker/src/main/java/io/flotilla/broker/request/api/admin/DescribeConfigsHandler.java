@@ -15,6 +15,7 @@ import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.ConfigResource;
+import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.ConfigSource;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResponse;
@@ -61,7 +62,8 @@ final class DescribeConfigsHandler {
         for (ConfigResource resource : request.getResourcesList()) {
             DescribeConfigsResult.Builder result =
                     describe(resource, image, caller).setResource(resource);
-            if (request.getIncludeSynonyms()) {
+            if (request.getIncludeSynonyms()
+                    && resource.getType() != ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER_LOGGER) {
                 result.getEntriesBuilderList().forEach(entry -> addSynonyms(resource, entry, ofBrokerKey));
             }
             response.addResults(result);
@@ -146,7 +148,8 @@ final class DescribeConfigsHandler {
             });
         }
         found.sort(Comparator.comparing(ConfigEntry::getSource));
-        return found;
+        // As in Kafka, a key without a value has no synonyms.
+        return found.stream().anyMatch(synonym -> synonym.getKey().equals(key)) ? found : List.of();
     }
 
     DescribeConfigsResult.Builder topic(Map<String, String> overrides, MetadataImage image) {

@@ -18,7 +18,7 @@ import java.util.Optional;
 
 /** Describes and alters this broker's log levels (KIP-412). They are not stored. Thread-safe. */
 record LoggerConfigs(int brokerId, LogLevels levels) {
-    private static final List<String> LEVELS = List.of("OFF", "FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE");
+    private static final List<String> LEVELS = List.of("FATAL", "ERROR", "WARN", "INFO", "DEBUG", "TRACE");
 
     static boolean handles(ConfigAlteration alteration) {
         return alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER_LOGGER;
