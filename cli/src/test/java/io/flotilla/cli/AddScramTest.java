@@ -81,6 +81,11 @@ class AddScramTest {
     }
 
     @Test
+    void aStraySpaceDoesNotBecomePartOfAName() {
+        assertThat(format(1, "-S", ALICE.replace(",", " , "))).contains("name starts or ends with a space");
+    }
+
+    @Test
     void aFormattedNodeTakesNoUsers() throws Exception {
         format(0);
 

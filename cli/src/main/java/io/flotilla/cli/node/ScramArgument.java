@@ -77,6 +77,9 @@ final class ScramArgument {
             String value = field.group(2) == null ? field.group(3) : field.group(2);
             require(!value.isEmpty(), field.group(1) + " is empty");
             require(
+                    field.group(2) != null || value.equals(value.strip()),
+                    field.group(1) + " starts or ends with a space; remove it, or put the value in double quotes");
+            require(
                     fields.put(field.group(1), value) == null,
                     field.group(1) + " is given twice; repeat --add-scram for each user");
         }
