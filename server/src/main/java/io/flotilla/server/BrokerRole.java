@@ -335,7 +335,7 @@ final class BrokerRole implements AutoCloseable {
                 broker.transactions.metrics(),
                 broker.services.shares.metrics(),
                 new KvMetrics(broker.kv),
-                new MirrorMetrics(broker.mirrorFetchers::stats),
+                new MirrorMetrics(broker.mirrorFetchers::stats, broker.mirrors::blockedResources),
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
     }
 

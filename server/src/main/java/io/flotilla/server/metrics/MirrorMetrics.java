@@ -5,10 +5,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The mirrored partitions that this broker leads, by mirror. Thread-safe. */
-public record MirrorMetrics(Supplier<List<MirrorStats>> mirrors) implements MetricGroup {
+/** The partitions and metadata that this broker copies, by mirror. Thread-safe. */
+public record MirrorMetrics(Supplier<List<MirrorStats>> mirrors, Supplier<Map<String, Integer>> blocked)
+        implements MetricGroup {
     @Override
     public void read(Readings readings) {
+        blocked.get()
+                .forEach((mirror, count) -> readings.gauge(
+                        "mirror_blocked_resources",
+                        "Topics and groups that the last pass over the source could not copy.",
+                        Map.of("mirror", mirror),
+                        count));
         for (MirrorStats stats : mirrors.get()) {
             Map<String, String> labels = Map.of("mirror", stats.mirror());
             readings.gauge("mirror_lag_offsets", "Offsets of the source that are not yet copied.", labels, (double)

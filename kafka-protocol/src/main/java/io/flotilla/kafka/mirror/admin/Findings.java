@@ -57,6 +57,10 @@ public final class Findings {
         return Math.max(0, count - COUNT_MAX);
     }
 
+    int blockingCount() {
+        return blocking.size();
+    }
+
     boolean isBlocked() {
         return !blocking.isEmpty();
     }

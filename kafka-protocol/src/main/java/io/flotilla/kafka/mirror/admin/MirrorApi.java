@@ -37,6 +37,7 @@ import io.flotilla.proto.v1.PromoteMirrorRequest;
 import io.flotilla.proto.v1.PromoteMirrorResponse;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -192,6 +193,11 @@ public final class MirrorApi implements MetadataListener {
                         .addAllTopics(topics)
                         .addAllFindings(sync.findings(request.getMirror()))
                         .build());
+    }
+
+    /** The number of blocking findings of each mirror whose metadata this broker copies. */
+    public Map<String, Integer> blockedResources() {
+        return sync.blockedResources();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.flotilla.kafka.mirror.admin;
 
+import com.google.common.collect.Maps;
 import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.BrokerRegistration;
@@ -56,6 +57,10 @@ final class MirrorSync {
 
     List<MirrorFinding> findings(String mirror) {
         return running.getOrDefault(mirror, new Findings()).list();
+    }
+
+    Map<String, Integer> blockedResources() {
+        return Maps.transformValues(running, Findings::blockingCount);
     }
 
     void stop() {

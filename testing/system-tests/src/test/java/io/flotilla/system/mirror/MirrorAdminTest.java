@@ -1,5 +1,7 @@
 package io.flotilla.system.mirror;
 
+import io.flotilla.system.support.Scrape;
+import java.util.stream.Stream;
 import static com.google.common.util.concurrent.Futures.getUnchecked;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -222,6 +224,38 @@ class MirrorAdminTest {
                     .containsExactly("lost");
             assertThat(send(TARGET, "lost", 1)).isZero();
         }
+    }
+
+    @Test
+    void lagPreventsThePromotion() {
+        fill("slow", 20);
+        mirrors.createMirror(
+                "slow", settings("slow").setThrottleBytesPerSecond(1).build());
+        
+
+        assertRefused("slow", "", "partition slow-0: it is copied up to offset", "of 20");
+    }
+
+    @Test
+    void recreatedTopicChangesNothingHere() {
+        fill("twice", 3);
+        commit("twice", 3);
+        create("twice");
+        Await.until("the offset is copied", TIMEOUT, () -> committed("twice").offset() == 3);
+
+        getUnchecked(source.deleteTopics(List.of("twice")).all());
+        SOURCE.createTopic(new NewTopic("twice", 2, 1).withConfigs(Map.of("retention.ms", "1")));
+        commit("twice", 0);
+
+        Await.until(
+                "it is reported",
+                TIMEOUT,
+                () -> describe("twice").getFindingsList().toString().contains("re-created")
+                        && describe("twice").getState() == MirrorState.MIRROR_STATE_STOPPED);
+Await.until("the gauge shows it", TIMEOUT, () -> Stream.of(1, 2).anyMatch(id -> Scrape.get(TARGET.layout().http(id), "/metrics").body().contains("flotilla_mirror_blocked_resources{mirror=\"twice\"} 1")));
+        assertRefused("twice", "", "it is stopped", "--force");
+        assertThat(retention("twice")).isEqualTo("3600000000");
+        assertThat(committed("twice").offset()).isEqualTo(3);
     }
 
     @Test
