@@ -169,7 +169,7 @@ public final class MirrorApi implements MetadataListener {
                 caller,
                 request.getForce() ? localRequests : sourceRequests,
                 task -> {
-                    var promotion = new Promotion(task, local, request);
+                    var promotion = new Promotion(task, local, request, caller);
                     return request.getForce() ? promotion.force() : promotion.run(sources);
                 });
     }

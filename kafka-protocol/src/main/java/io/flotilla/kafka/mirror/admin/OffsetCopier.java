@@ -1,10 +1,9 @@
 package io.flotilla.kafka.mirror.admin;
 
-import io.flotilla.kafka.mirror.source.SourceErrors;
-import org.apache.kafka.clients.admin.TopicDescription;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import io.flotilla.kafka.mirror.source.SourceErrors;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
@@ -36,6 +35,7 @@ import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.GroupState;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
@@ -59,7 +59,7 @@ final class OffsetCopier {
     private final Set<String> allTopics;
     private final Map<String, TopicImage> topics;
     private final List<CopyOffsets.Builder> changes = new ArrayList<>();
-private final Set<String> changedTopics = new HashSet<>();
+    private final Set<String> changedTopics = new HashSet<>();
 
     /** The source's groups that have offsets of the topics. */
     private final Set<String> readers = new HashSet<>();
@@ -305,21 +305,23 @@ private final Set<String> changedTopics = new HashSet<>();
                     .setPreviousOffset(
                             previous.getOrDefault(entry.getKey(), NONE).offset()));
             changes.add(change);
-some.forEach(entry -> changedTopics.add(entry.getKey().topic()));
+            some.forEach(entry -> changedTopics.add(entry.getKey().topic()));
         }
     }
 
-/** The offsets were read by topic name, so those of a topic that was re-created meanwhile are not ours. */
-private void requireSameTopics() {
-Map<String, TopicDescription> originals = source.describe(changedTopics);
-for (String name : changedTopics) {
-if (!TopicCopier.isCopyOf(topics.get(name), originals.get(name))) { throw SourceErrors.exception("the source deleted topic " + name + " while its offsets were read"); }
-}
-changedTopics.clear();
-}
+    /** The offsets were read by topic name, so those of a topic that was re-created meanwhile are not ours. */
+    private void requireSameTopics() {
+        Map<String, TopicDescription> originals = source.describe(changedTopics);
+        for (String name : changedTopics) {
+            if (!TopicCopier.isCopyOf(topics.get(name), originals.get(name))) {
+                throw SourceErrors.exception("the source deleted topic " + name + " while its offsets were read");
+            }
+        }
+        changedTopics.clear();
+    }
 
     private void store() {
-requireSameTopics();
+        requireSameTopics();
         Map<PartitionId, Long> ends = local.ends(
                 task,
                 changes.stream()

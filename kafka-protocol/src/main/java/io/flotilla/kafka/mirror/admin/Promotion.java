@@ -3,6 +3,7 @@ package io.flotilla.kafka.mirror.admin;
 import com.google.common.base.Ascii;
 import com.google.common.collect.Maps;
 import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
@@ -45,12 +46,16 @@ final class Promotion {
     private final String pattern;
     private final Predicate<String> scope;
 
+    /** Ends early enough for the reason of a refusal to reach the caller. */
+    private final long waitMsMax;
+
     /** The first end offset without an open transaction that each partition had in the source. */
     private final Map<TopicPartition, Long> settledEnds = new HashMap<>();
 
     private Findings findings = new Findings();
 
-    Promotion(Task task, TargetCluster local, PromoteMirrorRequest request) {
+    Promotion(Task task, TargetCluster local, PromoteMirrorRequest request, CallContext caller) {
+        this.waitMsMax = Math.min(CATCH_UP_MS, local.peers().remainingMs(caller) / 2);
         this.task = task;
         this.local = local;
         this.mirror = local.mirror(request.getName());
@@ -114,9 +119,9 @@ final class Promotion {
             findings = new Findings();
             var active = new Findings();
             Map<String, Long> sums = attempt(new TopicCopier(task, local, source, mirror, findings), active);
-            if (active.isBlocked() && waitedMs >= SETTLE_MS) {
+            if (active.isBlocked() && waitedMs >= Math.min(SETTLE_MS, waitMsMax)) {
                 throw refused(active.summary());
-            } else if (findings.isBlocked() && waitedMs >= CATCH_UP_MS) {
+            } else if (findings.isBlocked() && waitedMs >= waitMsMax) {
                 throw refused(findings.summary());
             } else if (!active.isBlocked() && !findings.isBlocked()) {
                 return sums;

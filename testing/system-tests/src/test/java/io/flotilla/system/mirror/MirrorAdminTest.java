@@ -1,7 +1,5 @@
 package io.flotilla.system.mirror;
 
-import io.flotilla.system.support.Scrape;
-import java.util.stream.Stream;
 import static com.google.common.util.concurrent.Futures.getUnchecked;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,6 +11,7 @@ import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.MirrorState;
 import io.flotilla.proto.v1.MirrorTopic;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.time.Duration;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -81,13 +81,18 @@ class MirrorAdminTest {
 
     private final Admin source = Admin.create(config(SOURCE));
     private final Admin target = Admin.create(config(TARGET));
-    private final MirrorAdmin mirrors = TARGET.admin().mirrors();
+
+    /** The fixture's own client times out sooner than a promotion may take. */
+    private final io.flotilla.client.Admin operator = new io.flotilla.client.Admin(TARGET.config(Map.of()));
+
+    private final MirrorAdmin mirrors = operator.mirrors();
 
     @AfterEach
     void deleteMirrors() {
         source.close(Duration.ZERO);
         target.close(Duration.ZERO);
         mirrors.describeMirrors("", List.of()).forEach(mirror -> mirrors.deleteMirror(mirror.getName(), true));
+        operator.close();
     }
 
     @Test
@@ -198,7 +203,6 @@ class MirrorAdminTest {
     void pausedMirrorAndLostSourceNeedForce() {
         try (var lost = InProcessCluster.ofNodes(1).start()) {
             lost.createTopic(new NewTopic("lost", 1, 1));
-            lost.createOffsetsTopic();
             mirrors.createMirror(
                     "lost",
                     MirrorSettings.newBuilder()
@@ -231,7 +235,6 @@ class MirrorAdminTest {
         fill("slow", 20);
         mirrors.createMirror(
                 "slow", settings("slow").setThrottleBytesPerSecond(1).build());
-        
 
         assertRefused("slow", "", "partition slow-0: it is copied up to offset", "of 20");
     }
@@ -252,7 +255,13 @@ class MirrorAdminTest {
                 TIMEOUT,
                 () -> describe("twice").getFindingsList().toString().contains("re-created")
                         && describe("twice").getState() == MirrorState.MIRROR_STATE_STOPPED);
-Await.until("the gauge shows it", TIMEOUT, () -> Stream.of(1, 2).anyMatch(id -> Scrape.get(TARGET.layout().http(id), "/metrics").body().contains("flotilla_mirror_blocked_resources{mirror=\"twice\"} 1")));
+        Await.until(
+                "the gauge shows it",
+                TIMEOUT,
+                () -> Stream.of(1, 2)
+                        .anyMatch(id -> Scrape.get(TARGET.layout().http(id), "/metrics")
+                                .body()
+                                .contains("flotilla_mirror_blocked_resources{mirror=\"twice\"} 1")));
         assertRefused("twice", "", "it is stopped", "--force");
         assertThat(retention("twice")).isEqualTo("3600000000");
         assertThat(committed("twice").offset()).isEqualTo(3);
@@ -273,9 +282,11 @@ Await.until("the gauge shows it", TIMEOUT, () -> Stream.of(1, 2).anyMatch(id -> 
 
     @Test
     void queueKeepsItsConfigsAndItsUnfinishedJobs() {
-        SOURCE.admin().queues().createQueue("jobs", 1, 1, Map.of("share.retry.backoff.ms", "5"));
-        send(SOURCE, "jobs", 3);
-        SOURCE.admin().queues().purgeQueue("jobs");
+        try (var admin = new io.flotilla.client.Admin(SOURCE.config(Map.of()))) {
+            admin.queues().createQueue("jobs", 1, 1, Map.of("share.retry.backoff.ms", "5"));
+            send(SOURCE, "jobs", 3);
+            admin.queues().purgeQueue("jobs");
+        }
         send(SOURCE, "jobs", 2);
         mirrors.createMirror("jobs", settings("jobs").setGroups("").build());
 
@@ -284,7 +295,7 @@ Await.until("the gauge shows it", TIMEOUT, () -> Stream.of(1, 2).anyMatch(id -> 
         Await.until(
                 "two jobs are left",
                 TIMEOUT,
-                () -> TARGET.admin().queues().describeQueue("jobs").depth().orElse(-1) == 2);
+                () -> operator.queues().describeQueue("jobs").depth().orElse(-1) == 2);
         assertThat(value(new ConfigResource(ConfigResource.Type.GROUP, "jobs"), "share.retry.backoff.ms"))
                 .isEqualTo("5");
         assertThat(value(new ConfigResource(ConfigResource.Type.GROUP, "jobs"), "errors.deadletterqueue.topic.name"))
