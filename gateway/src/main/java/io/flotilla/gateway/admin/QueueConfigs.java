@@ -80,16 +80,16 @@ final class QueueConfigs {
         return configs;
     }
 
-    static Map<String, String> ofDeadLetterTopic(String queue, Map<String, String> ofQueue) {
+    static Map<String, String> ofDeadLetterTopic(
+            String queue, Map<String, String> ofQueue, Map<String, String> defaults) {
         Map<String, String> configs = retained(Queues.deadLetters(queue));
         configs.putAll(Maps.filterKeys(ofQueue, QueueConfigs::isOfBothTopics));
         configs.put(OPT_IN, "true");
         // A dead letter is larger than its job: it has more headers, and is not compressed.
-        Integer jobBytesMax =
-                Ints.tryParse(TopicConfigKey.MAX_MESSAGE_BYTES.valueIn(ofQueue).trim());
-        configs.put(
-                TopicConfigKey.MAX_MESSAGE_BYTES.key(),
-                Integer.toString(BatchLayout.entryLimit(jobBytesMax == null ? 0 : jobBytesMax)));
+        TopicConfigKey limit = TopicConfigKey.MAX_MESSAGE_BYTES;
+        Integer jobBytesMax = Ints.tryParse(
+                ofQueue.getOrDefault(limit.key(), limit.valueIn(defaults)).trim());
+        configs.put(limit.key(), Integer.toString(BatchLayout.entryLimit(jobBytesMax == null ? 0 : jobBytesMax)));
         return configs;
     }
 

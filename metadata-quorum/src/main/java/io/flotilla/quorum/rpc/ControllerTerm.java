@@ -6,6 +6,8 @@ import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.BootstrapCommand;
@@ -295,9 +297,15 @@ final class ControllerTerm {
 
     /** Replicates this controller's server.properties defaults, because decisions may read only replicated state. */
     private void publishStaticConfigs(long nowNanos) {
+        Map<String, String> configs = new TreeMap<>(settings.staticConfigs());
+        if (image().featureLevel() < FeatureRange.LARGE_BATCHES) { // older brokers do not cap message.max.bytes
+            configs.replaceAll((key, value) -> TopicConfigKey.allowsLargeBatches(key, value)
+                    ? Integer.toString(BatchLayout.BASE_ENTRY_BYTES)
+                    : value);
+        }
         Map<String, String> published = image().brokerConfigs().of(BrokerConfigsImage.STATIC_CONTROLLER);
         if (image().featureLevel() < FeatureRange.CLUSTER_DEFAULTS
-                || published.equals(settings.staticConfigs())
+                || published.equals(configs)
                 || nowNanos - publishAtNanos < 0) {
             return;
         }
@@ -306,12 +314,12 @@ final class ControllerTerm {
                 "publishing the static cluster defaults",
                 Command.newBuilder()
                         .setSetStaticConfigs(
-                                SetStaticConfigsCommand.newBuilder().putAllConfigs(settings.staticConfigs())),
+                                SetStaticConfigsCommand.newBuilder().putAllConfigs(configs)),
                 () -> LOG.atLevel(published.isEmpty() ? Level.INFO : Level.WARN)
                         .log(
                                 "Static cluster defaults changed from {} to {}, as set on this controller",
                                 published,
-                                settings.staticConfigs()));
+                                configs));
     }
 
     private void balanceLeaders(long nowNanos) {

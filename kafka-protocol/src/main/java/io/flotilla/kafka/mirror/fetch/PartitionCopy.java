@@ -318,7 +318,11 @@ final class PartitionCopy {
     /** Runs on a converter thread. */
     private Batches convert(PartitionData data, long from, Optional<MirrorTail> compared, boolean compacted) {
         var records = (MemoryRecords) FetchResponse.recordsOrFail(data);
-        var converted = MirrorConverter.convert(records.buffer(), data.abortedTransactions(), from, 16 << 20);
+        var converted = MirrorConverter.convert(
+                records.buffer(),
+                data.abortedTransactions(),
+                from,
+                ports.image().get().batchBytesMax());
         int epoch = -1;
         for (RecordBatch batch : records.batches()) {
             if (batch.nextOffset() >= converted.nextOffset()) {
