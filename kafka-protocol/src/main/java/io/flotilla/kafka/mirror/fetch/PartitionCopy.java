@@ -72,6 +72,9 @@ final class PartitionCopy {
     /** Keeps the error and the backoff until an append succeeds. */
     private boolean appendFailed;
 
+    /** Whether the log was started at the source's log start, and has no record yet. */
+    private boolean startedEmpty;
+
     private boolean maintaining;
     private int uncommittedAppends;
     private int failures;
@@ -257,7 +260,7 @@ final class PartitionCopy {
 
     private void onDiverging(long epochEnd) {
         if (epochEnd < logEnd) {
-            suspect("the source was truncated to offset " + epochEnd + ", and the copy ends at " + logEnd);
+            suspect("the source was truncated below offset " + logEnd + ", to " + epochEnd);
         } else {
             lastEpoch = -1; // a replica that copied a compacted log may never have seen that epoch
             restart();
@@ -303,10 +306,20 @@ final class PartitionCopy {
                 failure -> {
                     released.complete(null);
                     if (started == attempt) {
-                        stop(owner.describe(failure));
+                        onUnconvertible(owner.describe(failure));
                     }
                 });
         return released;
+    }
+
+    /** The transfer may have corrupted the batch, so it is fetched again first. */
+    private void onUnconvertible(String reason) {
+        if (appendFailed && failures == BACKOFF_DOUBLINGS_MAX) {
+            stop(reason);
+        } else {
+            appendFailed = true;
+            retry(reason);
+        }
     }
 
     private boolean mayLackRecords() {
@@ -358,6 +371,7 @@ final class PartitionCopy {
         logEnd = batches.nextOffset();
         fetchOffset = logEnd;
         lastEpoch = batches.lastEpoch();
+        startedEmpty = false;
         uncommittedAppends++;
         whenDone(ports.logs().append(id, leaderEpoch, batches.bytes()), end -> {
             highWatermark = Math.max(highWatermark, end);
@@ -381,15 +395,16 @@ final class PartitionCopy {
             tail = null;
             lastEpoch = -1;
             step(
-                    isPurgedByStreams()
+                    startedEmpty || isPurgedByStreams()
                             ? ports.logs().fill(id, leaderEpoch, logEnd, start).thenApply(end -> true)
                             : ports.logs().startAt(id, leaderEpoch, start),
                     skipped -> {
                         if (skipped) {
+                            startedEmpty |= !isPurgedByStreams();
                             probeAt(start);
                         } else {
                             suspect("offsets " + logEnd + " to " + (start - 1)
-                                    + " expired in the source before they were copied");
+                                    + " expired in the source before they were copied, so raise its retention");
                         }
                     });
         }
