@@ -148,6 +148,32 @@ groups:
         annotations:
           summary: "The key-value store is {{ $value | humanizePercentage }} full; at 100% it rejects new keys and locks"
           runbook: docs/operate/monitoring.md#full-key-value-store
+      - alert: FlotillaMirrorStopped
+        expr: sum by (job, mirror) (flotilla_mirror_stopped_partitions) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} has stopped copying {{ $value }} partitions"
+          runbook: docs/operate/mirrors.md#stopped-partitions
+      - alert: FlotillaMirrorFailing
+        expr: sum by (job, mirror) (flotilla_mirror_failing_partitions) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} cannot copy {{ $value }} partitions"
+          runbook: docs/operate/mirrors.md#lag
+      - alert: FlotillaMirrorLag
+        expr: max by (job, mirror) (flotilla_mirror_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} is over 5 minutes behind its source"
+          runbook: docs/operate/mirrors.md#lag
+      - alert: FlotillaMirrorTombstonesAtRisk
+        expr: sum by (job, mirror) (flotilla_mirror_tombstone_risk_partitions) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} may miss tombstones in {{ $value }} compacted partitions"
+          runbook: docs/operate/mirrors.md#lag
       - alert: FlotillaCertificateExpiring
         expr: flotilla_tls_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}

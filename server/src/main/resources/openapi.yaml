@@ -613,6 +613,15 @@ paths:
           description: One entry per moving partition.
           content: {application/json: {schema: {$ref: "#/components/schemas/Reassignments"}}}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/mirrors:
+    get:
+      operationId: describeMirrors
+      summary: List the mirrors, with their state and lag
+      responses:
+        "200":
+          description: Ordered by name. A lag or offset is -1 if it is unknown.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Mirrors"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/users:
     get:
       operationId: describeUsers
@@ -1374,6 +1383,59 @@ components:
         leader: {type: integer}
         total_bytes: {type: integer, format: int64, description: Over all adding replicas. Absent if the leader did not respond.}
         copied_bytes: {type: integer, format: int64}
+    Mirrors:
+      type: object
+      required: [mirrors]
+      properties:
+        mirrors: {type: array, items: {$ref: "#/components/schemas/Mirror"}}
+    Mirror:
+      type: object
+      required: [name, settings, source_cluster_id, state, topics, findings]
+      properties:
+        name: {type: string}
+        settings: {$ref: "#/components/schemas/MirrorSettings"}
+        source_cluster_id: {type: string}
+        state: {$ref: "#/components/schemas/MirrorState"}
+        topics: {type: array, items: {$ref: "#/components/schemas/MirrorTopic"}}
+        findings: {type: array, items: {$ref: "#/components/schemas/MirrorFinding"}}
+    MirrorSettings:
+      type: object
+      required: [source_bootstrap_servers, topics, exclude_topics, groups, copy_acls, throttle_bytes_per_second, paused]
+      properties:
+        source_bootstrap_servers: {type: string}
+        topics: {type: string}
+        exclude_topics: {type: string}
+        groups: {type: string}
+        copy_acls: {type: boolean}
+        throttle_bytes_per_second: {type: integer, format: int64}
+        paused: {type: boolean}
+    MirrorState: {type: string, enum: [COPYING, PAUSED, RETRYING, STOPPED, PROMOTED]}
+    MirrorTopic:
+      type: object
+      required: [name, state, partition_count, lag, partitions]
+      properties:
+        name: {type: string}
+        state: {$ref: "#/components/schemas/MirrorState"}
+        partition_count: {type: integer}
+        lag: {type: integer, format: int64}
+        partitions: {type: array, items: {$ref: "#/components/schemas/MirrorPartition"}, description: Only those with an error.}
+    MirrorPartition:
+      type: object
+      required: [partition, state, end_offset, source_end_offset, error]
+      properties:
+        partition: {type: integer}
+        state: {$ref: "#/components/schemas/MirrorState"}
+        end_offset: {type: integer, format: int64}
+        source_end_offset: {type: integer, format: int64}
+        error: {type: string}
+    MirrorFinding:
+      type: object
+      required: [resource, problem, remedy, blocking]
+      properties:
+        resource: {type: string}
+        problem: {type: string}
+        remedy: {type: string}
+        blocking: {type: boolean}
     Users:
       type: object
       required: [credentials]

@@ -5,6 +5,7 @@ import { showGroup } from "./group.js";
 import { showGroups } from "./groups.js";
 import { showKeys } from "./keys.js";
 import { isLoggedIn, logOut } from "./login.js";
+import { showMirrors } from "./mirrors.js";
 import { showOverview } from "./overview.js";
 import { Page } from "./page.js";
 import { showQueueOrGroup, showQueues } from "./queues.js";
@@ -21,6 +22,7 @@ const SECTIONS = new Map([
   ["queues", [showQueues, showQueueOrGroup]],
   ["transactions", [showTransactions]],
   ["keys", [showKeys]],
+  ["mirrors", [showMirrors]],
   ["security", [showSecurity]],
 ]);
 

@@ -130,3 +130,59 @@ tests:
               summary: The key-value store is 90% full; at 100% it rejects new keys and locks
               runbook: docs/operate/monitoring.md#full-key-value-store
       - {eval_time: 20m, alertname: FlotillaKeyValueStoreFilling, exp_alerts: []}
+  - name: a mirror's partitions fail, change their leader and recover
+    interval: 1m
+    input_series:
+      - series: flotilla_mirror_stopped_partitions{mirror="old",instance="a"}
+        values: 0x4 2x2 0x12
+      - series: flotilla_mirror_stopped_partitions{mirror="old",instance="b"}
+        values: 0x7 2x6 0x5
+      - series: flotilla_mirror_failing_partitions{mirror="old",instance="a"}
+        values: 0x4 2x2 0x12
+      - series: flotilla_mirror_failing_partitions{mirror="old",instance="b"}
+        values: 0x7 2x6 0x5
+      - series: flotilla_mirror_lag_seconds{mirror="old",instance="a"}
+        values: 300x4 302x2 0x12
+      - series: flotilla_mirror_lag_seconds{mirror="old",instance="b"}
+        values: 300x7 302x6 0x5
+      - series: flotilla_mirror_tombstone_risk_partitions{mirror="old",instance="a"}
+        values: 0x4 2x2 0x12
+      - series: flotilla_mirror_tombstone_risk_partitions{mirror="old",instance="b"}
+        values: 0x7 2x6 0x5
+    alert_rule_test:
+      - {eval_time: 4m, alertname: FlotillaMirrorStopped, exp_alerts: []}
+      - eval_time: 5m
+        alertname: FlotillaMirrorStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, mirror: old}
+            exp_annotations:
+              summary: Mirror old has stopped copying 2 partitions
+              runbook: docs/operate/mirrors.md#stopped-partitions
+      - {eval_time: 15m, alertname: FlotillaMirrorStopped, exp_alerts: []}
+      - {eval_time: 9m, alertname: FlotillaMirrorFailing, exp_alerts: []}
+      - eval_time: 10m
+        alertname: FlotillaMirrorFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, mirror: old}
+            exp_annotations:
+              summary: Mirror old cannot copy 2 partitions
+              runbook: docs/operate/mirrors.md#lag
+      - {eval_time: 15m, alertname: FlotillaMirrorFailing, exp_alerts: []}
+      - {eval_time: 9m, alertname: FlotillaMirrorLag, exp_alerts: []}
+      - eval_time: 10m
+        alertname: FlotillaMirrorLag
+        exp_alerts:
+          - exp_labels: {severity: warning, mirror: old}
+            exp_annotations:
+              summary: Mirror old is over 5 minutes behind its source
+              runbook: docs/operate/mirrors.md#lag
+      - {eval_time: 15m, alertname: FlotillaMirrorLag, exp_alerts: []}
+      - {eval_time: 4m, alertname: FlotillaMirrorTombstonesAtRisk, exp_alerts: []}
+      - eval_time: 5m
+        alertname: FlotillaMirrorTombstonesAtRisk
+        exp_alerts:
+          - exp_labels: {severity: warning, mirror: old}
+            exp_annotations:
+              summary: Mirror old may miss tombstones in 2 compacted partitions
+              runbook: docs/operate/mirrors.md#lag
+      - {eval_time: 15m, alertname: FlotillaMirrorTombstonesAtRisk, exp_alerts: []}

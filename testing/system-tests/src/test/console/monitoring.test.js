@@ -120,6 +120,17 @@ test("the balance panels show a reassignment that changes a preferred leader", a
   await eventually(() => assertRowShowsActivity("Balance and reassignment"));
 });
 
+test("a mirror whose source is down reports failing partitions", async (context) => {
+  const source = new Cluster(23892);
+  context.after(() => source.close());
+  await source.start("--nodes", "1");
+  await source.api("topics", { name: "copied", partitions: 1 });
+  await cluster.flotilla("mirror", "--create", "--name=old", `--source-bootstrap-server=127.0.0.1:${source.port}`);
+  await eventually(() => cluster.api("topics/copied"));
+  await source.kill();
+  await eventually(() => assertWasPositive('flotilla_mirror_failing_partitions{mirror="old"}'));
+});
+
 test("every dashboard query returns a number, and consumer lag comes first", async () => {
   assert.equal(panels[0].title, "Consumer lag");
   for (const query of panels.flatMap(queries)) {
@@ -143,7 +154,7 @@ test("every alert reads a metric that exists, and names a section of the docs", 
   }
 });
 
-test("the alerts for transactions, queues and keys fire, and end with their cause", () => {
+test("the alerts for transactions, queues, keys and mirrors fire, and end with their cause", () => {
   execFileSync("promtool", ["test", "rules", join(import.meta.dirname, "alerts.test.yml")]);
 });
 

@@ -319,6 +319,7 @@ final class BrokerRole implements AutoCloseable {
                 services.metadata,
                 services.groups,
                 services.admin,
+                broker.mirrors,
                 services.topics,
                 base.budget);
     }

@@ -15,6 +15,7 @@ import io.flotilla.proto.v1.DescribeConfigsResult;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
 import io.flotilla.proto.v1.DescribeQuorumRequest;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
+import io.flotilla.proto.v1.DescribeMirrorsRequest;
 import io.flotilla.proto.v1.DescribeUsersRequest;
 import io.flotilla.proto.v1.ExplainPartitionRequest;
 import io.flotilla.proto.v1.LogDir;
@@ -203,6 +204,11 @@ final class DescribeRoutes {
     static void users(ApiCall call) {
         var request = DescribeUsersRequest.newBuilder().setMinRevision(1).build();
         call.respondWith(() -> call.backend().admin().security().describeUsers(request, call.lookup()));
+    }
+
+    static void mirrors(ApiCall call) {
+        var request = DescribeMirrorsRequest.getDefaultInstance();
+        call.respondWith(() -> call.backend().mirrors().describe(request, call.lookup()));
     }
 
     static void acls(ApiCall call) {

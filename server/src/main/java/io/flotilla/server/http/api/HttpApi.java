@@ -129,6 +129,7 @@ public final class HttpApi {
                 route("GET", "/v1/cluster/traffic", List.of(), DescribeRoutes::traffic),
                 route("GET", "/v1/cluster/topic-sizes", List.of(), SizeRoutes::topics),
                 route("GET", "/v1/cluster/reassignments", List.of(), SizeRoutes::reassignments),
+                route("GET", "/v1/mirrors", List.of(), DescribeRoutes::mirrors),
                 route("GET", "/v1/users", List.of(), DescribeRoutes::users),
                 route("GET", "/v1/acls", List.of(), DescribeRoutes::acls),
                 route("GET", "/v1/principal", List.of(), DescribeRoutes::principal),

@@ -303,6 +303,7 @@ class HttpApiTest {
 
         assertThat(get(2, "/v1/kv/store").get("keys").asInt()).isZero();
         assertThat(get(2, "/v1/cluster/reassignments").get("reassignments")).isEmpty();
+        assertThat(get(2, "/v1/mirrors").get("mirrors")).isEmpty();
         assertThat(get(2, "/v1/users").get("credentials")).isEmpty();
         assertThat(get(2, "/v1/principal").get("principal").asText()).isEqualTo("User:ANONYMOUS");
     }

@@ -178,6 +178,7 @@ class AuthorizationRulesTest {
             topic.DESCRIBE: GET /v1/topics/{topic}/consumers
             topic.DESCRIBE cluster.DESCRIBE: GET /v1/topics/{topic}/size
             cluster.DESCRIBE: GET /v1/cluster/topic-sizes, GET /v1/cluster/reassignments, GET /v1/users, GET /v1/acls
+            cluster.DESCRIBE: GET /v1/mirrors
             group.DELETE: DELETE /v1/groups/{group}
             group.DESCRIBE: GET /v1/share-groups/{group}
             group.READ topic.READ: POST /v1/share-groups/{group}/redrive
