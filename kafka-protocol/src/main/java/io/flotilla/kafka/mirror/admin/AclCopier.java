@@ -52,7 +52,7 @@ public final class AclCopier {
             return;
         }
         SecurityImage here = pass.local().image().security();
-        Set<Acl> there = read(pass.source(), pass.findings());
+        Set<Acl> there = convertAll(pass.source().acls(), pass.findings());
         Selection selection = Selection.of(pass.mirror().settings());
         NavigableSet<String> mirrored = new TreeSet<>();
         NavigableSet<String> promoted = new TreeSet<>();
@@ -83,9 +83,9 @@ public final class AclCopier {
         write(pass, Iterables.filter(revoked, acl -> !acl.allow()), false);
     }
 
-    private static Set<Acl> read(SourceCluster source, Findings findings) {
+    static Set<Acl> convertAll(Iterable<AclBinding> bindings, Findings findings) {
         Set<Acl> acls = new TreeSet<>();
-        for (AclBinding binding : source.acls()) {
+        for (AclBinding binding : bindings) {
             try {
                 acls.add(convert(binding));
             } catch (IllegalArgumentException e) {
@@ -113,7 +113,7 @@ public final class AclCopier {
                                 || selection.group(pattern.name())));
     }
 
-    private static String describe(Acl acl) {
+    static String describe(Acl acl) {
         return "ACL " + (acl.allow() ? "ALLOW " : "DENY ") + acl.principal() + " " + acl.operation() + " on "
                 + acl.pattern().type() + " " + acl.pattern().name();
     }

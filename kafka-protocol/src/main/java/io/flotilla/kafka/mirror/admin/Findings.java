@@ -48,6 +48,22 @@ public final class Findings {
         }
     }
 
+    /** Runs a step of a check that the mirror itself does not depend on. */
+    void check(String resource, Runnable step) {
+        try {
+            step.run();
+        } catch (FlotillaException e) {
+            unchecked(resource, e);
+        }
+    }
+
+    void unchecked(String resource, FlotillaException cause) {
+        note(
+                resource,
+                "not checked: " + cause.error().message(),
+                "check it by hand; a full check needs DESCRIBE and DESCRIBE_CONFIGS on the source's cluster");
+    }
+
     /** The blocking ones come first. */
     public List<MirrorFinding> list() {
         return Stream.concat(blocking.stream(), notes.stream()).limit(COUNT_MAX).toList();

@@ -87,8 +87,7 @@ public final class MirrorApi implements MetadataListener {
             Mirror.Settings settings = validated(Mirror.Settings.DEFAULT, request.getSettings());
             try (var source = new SourceCluster(sources, settings, task)) {
                 otherClusterId(source, settings);
-                return MirrorCheck.run(
-                        source, settings, local.image(), local.authorizer().isEnabled());
+                return new MirrorCheck(task, local, source, settings, new Findings()).run();
             }
         });
     }

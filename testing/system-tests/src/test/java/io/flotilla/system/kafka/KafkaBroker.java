@@ -22,7 +22,18 @@ final class KafkaBroker implements AutoCloseable {
         return new KafkaBroker(folder, 1, freeAddress(), options);
     }
 
-    private KafkaBroker(Path folder, int id, String controller, String jvmOptions) throws IOException {
+    /** @param config one KEY=VALUE per line */
+    static KafkaBroker withConfig(Path folder, String config) throws IOException {
+        return new KafkaBroker(
+                folder,
+                1,
+                freeAddress(),
+                "",
+                config.lines().map(line -> "--override " + line).toArray(String[]::new));
+    }
+
+    private KafkaBroker(Path folder, int id, String controller, String jvmOptions, String... overrides)
+            throws IOException {
         this.controller = controller;
         Path file = Files.writeString(folder.resolve("kafka.properties"), """
                 process.roles=%s
@@ -52,7 +63,7 @@ final class KafkaBroker implements AutoCloseable {
                 ApacheKafka.start(folder, "kafka.tools.StorageTool format -t JEXY6aqzQY-32P5TStzaFg -c " + file)) {
             format.finish();
         }
-        process = ApacheKafka.start(folder, jvmOptions + " kafka.Kafka " + file);
+        process = ApacheKafka.start(folder, jvmOptions + " kafka.Kafka " + file + " " + String.join(" ", overrides));
     }
 
     private static String freeAddress() {
