@@ -161,6 +161,13 @@ groups:
         annotations:
           summary: "Mirror {{ $labels.mirror }} cannot copy {{ $value }} partitions"
           runbook: docs/operate/mirrors.md#lag
+      - alert: FlotillaMirrorIncomplete
+        expr: max by (job, mirror) (flotilla_mirror_blocked_resources) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} cannot copy {{ $value }} topics or groups"
+          runbook: docs/operate/mirrors.md#lag
       - alert: FlotillaMirrorLag
         expr: max by (job, mirror) (flotilla_mirror_lag_seconds) > 300
         for: 5m

@@ -141,6 +141,8 @@ tests:
         values: 0x4 2x2 0x12
       - series: flotilla_mirror_failing_partitions{mirror="old",instance="b"}
         values: 0x7 2x6 0x5
+      - series: flotilla_mirror_blocked_resources{mirror="old",instance="a"}
+        values: 0x4 2x9 0x5
       - series: flotilla_mirror_lag_seconds{mirror="old",instance="a"}
         values: 300x4 302x2 0x12
       - series: flotilla_mirror_lag_seconds{mirror="old",instance="b"}
@@ -186,3 +188,12 @@ tests:
               summary: Mirror old may miss tombstones in 2 compacted partitions
               runbook: docs/operate/mirrors.md#lag
       - {eval_time: 15m, alertname: FlotillaMirrorTombstonesAtRisk, exp_alerts: []}
+      - {eval_time: 9m, alertname: FlotillaMirrorIncomplete, exp_alerts: []}
+      - eval_time: 10m
+        alertname: FlotillaMirrorIncomplete
+        exp_alerts:
+          - exp_labels: {severity: warning, mirror: old}
+            exp_annotations:
+              summary: Mirror old cannot copy 2 topics or groups
+              runbook: docs/operate/mirrors.md#lag
+      - {eval_time: 15m, alertname: FlotillaMirrorIncomplete, exp_alerts: []}

@@ -145,7 +145,7 @@ final class CapacityCheck {
                     "disk space",
                     "the replicas need " + (needed >> 20) + " MiB, and the brokers that respond have " + (free >> 20)
                             + " MiB free",
-                    "add disks or brokers, or lower the retention in the source");
+                    "add disks or brokers, or mirror fewer topics");
         }
     }
 }

@@ -24,6 +24,7 @@ import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.IsolationLevel;
@@ -59,10 +60,13 @@ record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.
         new ClusterCheck(local, source, findings).run(settings.copyAcls());
         new CapacityCheck(task, local, source, findings).run(topics.values());
         Iterables.partition(topics.keySet(), RESOURCES_PER_CALL).forEach(this::checkTopics);
-        findings.check(
-                "transactions",
-                () -> checkTransactions(
-                        topics.values().stream().filter(MirrorCheck::isOnline).toList()));
+        List<TopicDescription> online =
+                topics.values().stream().filter(MirrorCheck::isOnline).toList();
+        findings.check("offsets", () -> {
+            Map<TopicPartition, Long> ends = source.ends(online, IsolationLevel.READ_UNCOMMITTED);
+            checkTransactions(online, ends);
+            checkRetention(ends.keySet());
+        });
         var cluster = source.admin().describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
         if (source.get(cluster.authorizedOperations().thenApply(allowed -> denies(allowed, AclOperation.DESCRIBE)))) {
             findings.note(
@@ -129,8 +133,24 @@ record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.
                         "exclude it, and copy it with MirrorMaker 2"));
     }
 
-    private void checkTransactions(List<TopicDescription> topics) {
-        Map<TopicPartition, Long> ends = source.ends(topics, IsolationLevel.READ_UNCOMMITTED);
+    private void checkRetention(Set<TopicPartition> partitions) {
+        var starts = source.get(source.admin()
+                .listOffsets(Maps.toMap(partitions, partition -> OffsetSpec.earliest()))
+                .all());
+        Set<String> expiring = new TreeSet<>();
+        Maps.filterValues(starts, start -> start.offset() > 0)
+                .keySet()
+                .forEach(partition -> expiring.add(partition.topic()));
+        if (!expiring.isEmpty()) {
+            findings.note(
+                    "retention",
+                    "a partition stops if records expire before they are copied, and the source deletes those of "
+                            + String.join(", ", expiring),
+                    "raise the source's retention for the first copy; delete a stopped topic here to copy it again");
+        }
+    }
+
+    private void checkTransactions(List<TopicDescription> topics, Map<TopicPartition, Long> ends) {
         Set<String> reported = new TreeSet<>();
         source.ends(topics, IsolationLevel.READ_COMMITTED).forEach((partition, stable) -> {
             if (stable < ends.getOrDefault(partition, stable) && reported.add(partition.topic())) {

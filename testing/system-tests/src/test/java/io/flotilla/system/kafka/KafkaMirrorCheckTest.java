@@ -14,11 +14,13 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -53,6 +55,7 @@ class KafkaMirrorCheckTest {
             WARNING topic large: preallocate=true is not copied
             WARNING partition large-0: the copy waits for an open transaction at offset 0
             WARNING group streams-wordcount: group.protocol=streams is not supported
+            the source deletes those of expiring
             WARNING user alice: its password is not copied
             WARNING quota producer_byte_rate of {user=alice}: it is not copied
             WARNING quota request_percentage of {user=alice}: it is not supported
@@ -82,6 +85,12 @@ class KafkaMirrorCheckTest {
                         new StringSerializer())) {
             populate(admin);
             producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("expiring", "deleted")).get();
+            producer.commitTransaction();
+            admin.deleteRecords(Map.of(new TopicPartition("expiring", 0), RecordsToDelete.beforeOffset(1)))
+                    .all()
+                    .get();
             producer.beginTransaction();
             producer.send(new ProducerRecord<>("large", "uncommitted")).get();
             Path file = Files.writeString(
@@ -113,7 +122,7 @@ class KafkaMirrorCheckTest {
 
     /** The topic that the producer waits for comes last, so the broker has applied the rest by then. */
     private static void populate(Admin admin) throws Exception {
-        admin.createTopics(Stream.of("denied", "streams-plaintext-input")
+        admin.createTopics(Stream.of("denied", "expiring", "streams-plaintext-input")
                         .map(name -> new NewTopic(name, 1, (short) 1))
                         .toList())
                 .all()
