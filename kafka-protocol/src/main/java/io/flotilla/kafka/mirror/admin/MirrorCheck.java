@@ -7,7 +7,6 @@ import com.google.common.primitives.Longs;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Mirror;
-import io.flotilla.model.record.BatchLayout;
 import io.flotilla.proto.v1.CheckMirrorResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -117,11 +116,12 @@ record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.
                 .map(ConfigEntry::value)
                 .map(Longs::tryParse)
                 .orElse(0L);
-        if (bytesMax > BatchLayout.MAX_ENTRY_BYTES) {
+        if (bytesMax > local.image().batchBytesMax()) {
             findings.note(
                     "topic " + name,
-                    "max.message.bytes is " + bytesMax + ", but a batch over " + BatchLayout.MAX_ENTRY_BYTES
-                            + " bytes stops its partition here",
+                    "max.message.bytes is " + bytesMax + ", but a batch over "
+                            + local.image().batchBytesMax()
+                            + " bytes, stored or decompressed, stops its partition here",
                     "if it has such batches, see docs/reference/limits.md#requests");
         }
         Optional.ofNullable(config.get("message.format.version"))
