@@ -39,17 +39,6 @@ class ToolUsageTest {
                     transactions list --transactional-id a                               | does not accept
                     transactions abort --transactional-id a --duration-filter 5          | require list
                     transactions list --transactional-id-pattern (                       | --transactional-id-pattern
-                    mirror --name m                                                      | specify one of --check
-                    mirror --name m --pause --resume                                     | mutually exclusive
-                    mirror --promote                                                     | specify --name
-                    mirror --create --name m                                             | specify --source-boot
-                    mirror --alter --name m                                              | --alter needs one of
-                    mirror --pause --name m --topics t                                   | --topics requires
-                    mirror --promote --name m --exclude-topics t                         | require --check
-                    mirror --promote --name m --topics=                                  | --topics is empty
-                    mirror --resume --name m --force                                     | --force requires
-                    mirror --name m --throttle -1                                        | use 0 for no limit
-                    mirror --describe --topics (                                         | --topics: error parsing
                     get-offsets --time yesterday                                         | 'yesterday' is not one of
                     get-offsets --topic a --topic-partitions b                           | exclusive
                     get-offsets --topic-partitions b --partitions 1              | --partitions requires --topic
@@ -80,6 +69,24 @@ class ToolUsageTest {
                 .as(err.toString())
                 .isEqualTo(2);
         assertThat(err.toString()).contains(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+                    mirror --name m                                                      | specify one of --check
+                    mirror --name m --pause --resume                                     | mutually exclusive
+                    mirror --promote                                                     | specify --name
+                    mirror --create --name m                                             | specify --source-boot
+                    mirror --alter --name m                                              | --alter needs one of
+                    mirror --pause --name m --topics t                                   | --topics requires
+                    mirror --promote --name m --exclude-topics t                         | require --check
+                    mirror --promote --name m --topics=                                  | --topics is empty
+                    mirror --resume --name m --force                                     | --force requires
+                    mirror --name m --throttle -1                                        | use 0 for no limit
+                    mirror --describe --topics (                                         | --topics: error parsing
+                    """)
+    void conflictingOrMissingMirrorOptionsAreRejected(String command, String message) {
+        conflictingOrMissingOptionsAreRejected(command, message);
     }
 
     @Test

@@ -113,17 +113,7 @@ public final class Broker {
         var probe = base.peers.method(ProbeServiceGrpc.getWhoAreYouMethod());
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
-        base.applied.addListeners(
-                new LargeBatchListener(base.budget).andThen(engine.replicas()),
-                base.topicNames, // before a coordinator can write a new topic's id
-                base.coordinators,
-                base.image,
-                base.calls,
-                transactions.peerListener(),
-                watch,
-                base.incarnation,
-                base.statics,
-                peerClocks);
+        addMetadataListeners();
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
         HealthReporter health =
                 new HealthReporter(probes, logs, () -> engine.fetcher().unreachableBrokers(sessionNanos));
@@ -147,6 +137,20 @@ public final class Broker {
                 change.before().brokers(), change.after().brokers(), config.nodeId()));
         this.mirrorFetchers = mirrorFetchers(base, services.clientPath);
         this.mirrors = mirrorApi(base, services, mirrorFetchers);
+    }
+
+    private void addMetadataListeners() {
+        base.applied.addListeners(
+                new LargeBatchListener(base.budget).andThen(engine.replicas()),
+                base.topicNames, // before a coordinator can write a new topic's id
+                base.coordinators,
+                base.image,
+                base.calls,
+                transactions.peerListener(),
+                watch,
+                base.incarnation,
+                base.statics,
+                peerClocks);
     }
 
     private static MirrorApi mirrorApi(BrokerContext base, BrokerServices services, MirrorFetchers fetchers) {
