@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -59,23 +61,41 @@ public final class AclCopier {
         pass.local()
                 .topics(pass.mirror())
                 .forEach((name, topic) -> (topic.isMirrored() ? mirrored : promoted).add(name));
+        NavigableSet<String> existing =
+                new TreeSet<>(pass.local().image().topics().byName().keySet());
+        // A DENY of a topic that does not exist yet still restricts a copied wildcard or prefix.
+        Predicate<Acl> followed = acl -> covers(acl, mirrored)
+                || isOfClients(acl.pattern(), selection)
+                || (!covers(acl, existing)
+                        && (!acl.allow()
+                                || (acl.pattern().type() == Resource.Type.TOPIC
+                                        && selection.topic(acl.pattern().name()))));
         List<Acl> added = new ArrayList<>();
         for (Acl acl : Sets.filter(there, each -> !here.acls().contains(each))) {
             // The source is often closed to the clients of a promoted topic, which must not affect them here.
-            if (acl.pattern().type() == Resource.Type.CLUSTER || (!acl.allow() && covers(acl, promoted))) {
+            if (acl.pattern().type() == Resource.Type.CLUSTER
+                    || (!acl.allow() && (covers(acl, promoted) || !followed.test(acl)))) {
                 pass.findings()
                         .note(
                                 describe(acl),
                                 "it could lock out this cluster's users, and is not copied",
                                 "add it with flotilla acls if it is needed");
-            } else if (covers(acl, mirrored) || isOfClients(acl.pattern(), selection)) {
+            } else if (followed.test(acl)) {
                 added.add(acl);
             }
         }
         List<Acl> revoked = here.copiedAcls().keySet().stream()
                 .filter(acl -> here.copiedFrom(acl).equals(pass.mirror().sourceClusterId()) && !there.contains(acl))
-                .filter(acl -> covers(acl, mirrored) ? !covers(acl, promoted) : isOfClients(acl.pattern(), selection))
-                .toList();
+                .filter(followed)
+                .collect(Collectors.toCollection(ArrayList::new));
+        revoked.stream()
+                .filter(acl -> covers(acl, promoted))
+                .forEach(acl -> pass.findings()
+                        .note(
+                                describe(acl),
+                                "the source has revoked it, but it also covers a promoted topic",
+                                "remove it with flotilla acls"));
+        revoked.removeIf(acl -> covers(acl, promoted));
         // Restrictions go first, so that no step allows more than both the old and the new ACLs do.
         write(pass, Iterables.filter(added, acl -> !acl.allow()), true);
         write(pass, Iterables.filter(revoked, Acl::allow), false);

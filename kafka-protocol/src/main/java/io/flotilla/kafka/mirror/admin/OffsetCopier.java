@@ -359,6 +359,11 @@ final class OffsetCopier {
             String resource = "group " + change.getGroup();
             if (e.error().code() != ErrorCode.NON_EMPTY_GROUP) {
                 findings.blocking(resource, e.error().message(), "if that persists, exclude the group with --groups");
+            } else if (change.getOffsetsList().stream().anyMatch(each -> each.getPreviousOffset() < 0)) {
+                findings.blocking(
+                        resource,
+                        "it has members here, and lacks offsets that the source has",
+                        "stop those members until the offsets are copied");
             } else if (change.getOffsetsList().stream().anyMatch(each -> each.getOffset() > each.getPreviousOffset())) {
                 findings.note(
                         resource,

@@ -239,6 +239,12 @@ final class Promotion {
         var grown = new Findings();
         try {
             source.requireSourceOf(mirror);
+            Selection selection = Selection.of(mirror.settings());
+            source.topics(scope.and(selection::topic)
+                            .and(name -> local.image().topics().named(name).isEmpty()))
+                    .keySet()
+                    .forEach(name -> grown.blocking(
+                            "topic " + name, "it is only in the source", "stop its producers, and mirror it"));
             var originals = source.describe(topics.keySet()).values();
             originals.removeIf(original -> !TopicCopier.isCopyOf(topics.get(original.name()), original));
             sums(source.ends(originals, IsolationLevel.READ_UNCOMMITTED)).forEach((name, sum) -> {

@@ -308,23 +308,27 @@ class MirrorAdminTest {
         AclBinding own = acl(ResourceType.TOPIC, "secret", "own");
         AclBinding revoked = acl(ResourceType.TOPIC, "secret", "revoked");
         AclBinding kept = acl(ResourceType.GROUP, "secret", "kept");
+        var deny = new AclBinding(
+                new ResourcePattern(ResourceType.TOPIC, "future.", PatternType.PREFIXED),
+                new AccessControlEntry("User:a", "*", AclOperation.READ, AclPermissionType.DENY));
         getUnchecked(target.createAcls(List.of(own)).all());
         getUnchecked(source.createAcls(List.of(
                         own,
                         revoked,
                         kept,
+                        deny,
                         acl(ResourceType.TOPIC, "other", "a"),
                         acl(ResourceType.CLUSTER, "kafka-cluster", "a")))
                 .all());
         mirrors.createMirror("secret", settings("secret").setCopyAcls(true).build());
-        Await.until("they are copied", TIMEOUT, () -> acls().equals(Set.of(own, revoked, kept)));
+        Await.until("they are copied", TIMEOUT, () -> acls().equals(Set.of(own, revoked, kept, deny)));
 
         getUnchecked(
                 source.deleteAcls(List.of(own.toFilter(), revoked.toFilter())).all());
 
         assertThat(mirrors.promoteMirror("secret", "", false).getFindingsList())
                 .anyMatch(finding -> finding.getResource().contains("kafka-cluster"));
-        Await.until("one is revoked", TIMEOUT, () -> acls().equals(Set.of(own, kept)));
+        Await.until("one is revoked", TIMEOUT, () -> acls().equals(Set.of(own, kept, deny)));
     }
 
     @Test
