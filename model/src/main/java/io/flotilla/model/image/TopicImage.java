@@ -118,6 +118,11 @@ public record TopicImage(
         return new TopicImage(name, id, configs, defaults, partitions, newMirror);
     }
 
+    /** Whether its mirror copies its configs. Not while a partition is stopped, so that retention can be raised. */
+    public boolean followsSourceConfigs() {
+        return isMirrored() && mirror.orElseThrow().stopped().isEmpty();
+    }
+
     /** Whether only its mirror may write to it. */
     public boolean isMirrored() {
         return mirror.isPresent() && !mirror.get().promoted();

@@ -47,7 +47,7 @@ public final class AlterTopicConfigs {
     /** As {@link #apply}, for a user, who may repeat but not change the configs that a mirror copies. */
     static Optional<FlotillaError> alter(Draft draft, TopicImage topic, List<ConfigChange> changes) {
         for (ConfigChange change : changes) {
-            if (topic.isMirrored()
+            if (topic.followsSourceConfigs()
                     && TopicConfigKey.named(change.getKey())
                             .filter(MirrorRules::isCopied)
                             .isPresent()

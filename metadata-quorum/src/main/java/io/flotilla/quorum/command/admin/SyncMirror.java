@@ -108,8 +108,11 @@ final class SyncMirror {
         if (!state.sourceId().equals(sourceId)) { // the source was upgraded to a version with topic ids
             pin(topic.id(), sourceId, state.stopped());
         }
-        AlterTopicConfigs.apply(draft, topic, copiedConfigs(source.getTopic().getConfigsMap()))
-                .ifPresent(error -> report(source, error.message(), RETRIED, false));
+        if (topic.followsSourceConfigs()) {
+            AlterTopicConfigs.apply(
+                            draft, topic, copiedConfigs(source.getTopic().getConfigsMap()))
+                    .ifPresent(error -> report(source, error.message(), RETRIED, false));
+        }
         int count = source.getTopic().getPartitions();
         if (count > topic.partitions().size()) {
             NewPartitions requested = NewPartitions.newBuilder()

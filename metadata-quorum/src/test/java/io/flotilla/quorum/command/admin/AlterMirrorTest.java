@@ -196,6 +196,20 @@ class AlterMirrorTest {
     }
 
     @Test
+    void configsAreLocalWhileAPartitionIsStopped() {
+        Command.Builder sync = OLD.sync(source("orders", 2, Map.of("retention.ms", "1000")));
+        run(OLD.stop(orders, "truncated", 1));
+
+        run(cluster.config(orders, "retention.ms", "-1"));
+        unchanged(sync);
+        assertThat(topic("orders").configs()).containsEntry("retention.ms", "-1");
+
+        run(OLD.pause(false));
+        run(sync);
+        assertThat(topic("orders").configs()).containsEntry("retention.ms", "1000");
+    }
+
+    @Test
     void storedReasonsAreBounded() {
         String longest = "x".repeat(MirrorRules.REASON_LENGTH_MAX - 1) + Character.toString(0x1F600);
         run(OLD.sync(source("orders", 40)));
