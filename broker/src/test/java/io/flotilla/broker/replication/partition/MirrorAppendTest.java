@@ -124,6 +124,9 @@ class MirrorAppendTest {
 
         assertThat(await(append(start, 1))).isEqualTo(start + 1);
         assertThat(leader.log().logStart()).isEqualTo(start);
+        assertThat(leader.traffic)
+                .filteredOn(line -> line.matches("appended [1-9].*"))
+                .hasSize(1);
         assertThat(leader.log().view().extents()).hasSize(1);
     }
 

@@ -259,7 +259,7 @@ public final class LeaderReplica implements ReplicaRole {
             return;
         }
         context.onAppended(range);
-        context.services().listener().onAppended(context.id(), range.nextOffset() - range.baseOffset(), range.bytes());
+        context.services().listener().onAppended(context.id(), recordCount(request.batches()), range.bytes());
         state.onAppended(range.nextOffset(), context.nowNanos());
         context.markDirty();
         callback.onConsumed();
@@ -275,6 +275,15 @@ public final class LeaderReplica implements ReplicaRole {
         BatchRegion region = BatchRegion.of(request.batches());
         boolean oneBatch = region.iterator().next().sizeBytes() == region.sizeBytes();
         return oneBatch && failure.isFull() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
+    }
+
+    /** Not the number of offsets: a mirror's batches have gaps. */
+    private static long recordCount(ByteBuffer batches) {
+        long count = 0;
+        for (BatchView batch : BatchRegion.of(batches)) {
+            count += batch.recordCount();
+        }
+        return count;
     }
 
     private void delayAck(AppendRequest request, AppendCallback callback, AppendResult result) {
