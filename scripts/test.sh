@@ -316,7 +316,6 @@ checks_of_jars() {
   step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"
   step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
   step "simulator: jobs" logged scripts/simulate.sh --jobs --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
-  step "simulator: mirror" logged scripts/simulate.sh --mirror --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
   step "simulator: kv" logged scripts/simulate.sh --kv --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
 }
 

@@ -107,11 +107,7 @@ final class ImportRules {
 
     static final ArchRule KAFKA_IN_ONE_MODULE = noClasses()
             .that()
-            .resideOutsideOfPackages(
-                    "io.flotilla.kafka..",
-                    "io.flotilla.bench..",
-                    "io.flotilla.chaos.workload",
-                    "io.flotilla.sim.source")
+            .resideOutsideOfPackages("io.flotilla.kafka..", "io.flotilla.bench..", "io.flotilla.chaos.workload")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.apache.kafka..")

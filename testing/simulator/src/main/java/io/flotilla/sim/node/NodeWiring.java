@@ -26,6 +26,8 @@ import io.flotilla.broker.storage.scrub.LogScrubber;
 import io.flotilla.broker.storage.scrub.ReplicaComparator;
 import io.flotilla.broker.storage.scrub.ScrubScheduler;
 import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.kafka.mirror.source.NetworkSources;
+import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
@@ -245,6 +247,17 @@ public final class NodeWiring {
         return probe;
     }
 
+    private Sources sources(Executor thread) {
+        var model = env.network().sources().get();
+        return model != null
+                ? model.apply(process)
+                : new NetworkSources(
+                        servers -> {
+                            throw new IllegalStateException("the simulator has no network");
+                        },
+                        thread);
+    }
+
     private BrokerPorts ports() {
         Random topicIds =
                 env.world().random("topic ids " + node.id() + " " + env.world().nowNanos());
@@ -275,7 +288,7 @@ public final class NodeWiring {
                 // Small, so that slabs are reused at once and a use after release corrupts records.
                 new MessagePool(8 << 10, 2),
                 /* fetched= */ new MessagePool(8 << 10, 2),
-                env.network().source().portOf(process),
+                sources(gateway),
                 /* mirrorLoop= */ gateway,
                 /* mirrorConverters= */ task -> process.at(node.delays().syncNanos(), task),
                 /* mirrorTasks= */ task -> {}, // they block, so they are not simulated

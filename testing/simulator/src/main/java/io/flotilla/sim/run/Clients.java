@@ -8,7 +8,6 @@ import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.kv.SimulatedKv;
-import io.flotilla.sim.mirror.SimulatedMirror;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.ArrayList;
@@ -31,7 +30,7 @@ final class Clients {
     private final Optional<Transactions> transactions;
     private final Optional<Queues> queues;
     private final Optional<SimulatedKv> kv;
-    private final Optional<SimulatedMirror> mirror;
+    private final Optional<MirrorLoad> mirror;
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
@@ -43,7 +42,7 @@ final class Clients {
             Optional<Transactions> transactions,
             Optional<Queues> queues,
             Optional<SimulatedKv> kv,
-            Optional<SimulatedMirror> mirror) {
+            Optional<MirrorLoad> mirror) {
         this.mirror = mirror;
         this.kv = kv;
         this.queues = queues;
@@ -84,7 +83,7 @@ final class Clients {
                         transactions.stream().flatMapToInt(Transactions::hosts),
                         queues.stream().flatMapToInt(Queues::hosts),
                         kv.stream().flatMapToInt(SimulatedKv::hosts),
-                        mirror.stream().flatMapToInt(SimulatedMirror::hosts))
+                        mirror.stream().flatMapToInt(MirrorLoad::hosts))
                 .flatMapToInt(some -> some)
                 .toArray();
     }
@@ -109,7 +108,7 @@ final class Clients {
         return kv;
     }
 
-    Optional<SimulatedMirror> mirror() {
+    Optional<MirrorLoad> mirror() {
         return mirror;
     }
 

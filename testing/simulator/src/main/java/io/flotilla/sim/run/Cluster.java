@@ -22,12 +22,12 @@ import io.flotilla.sim.quorum.CommittedHistory;
 import io.flotilla.sim.quorum.LogFaults;
 import io.flotilla.sim.quorum.MetadataLog;
 import io.flotilla.sim.rpc.Wire;
-import io.flotilla.sim.source.ModelSource;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** The nodes and network of a run, and their view for the invariant checks. Not thread-safe. */
 final class Cluster implements ClusterView, ControllerView {
@@ -52,7 +52,7 @@ final class Cluster implements ClusterView, ControllerView {
         this.losses = new Losses(new ClusterState(history));
         this.env = new Environment(
                 world,
-                new Environment.Network(links, new Wire(world, links), new ModelSource(world, links)),
+                new Environment.Network(links, new Wire(world, links), new AtomicReference<>()),
                 new Environment.Metadata(log, history, featureLevel),
                 settings,
                 new Environment.Watch(observers, changeCollector, violations));

@@ -13,7 +13,6 @@ import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.invariant.Liveness;
 import io.flotilla.sim.kv.SimulatedKv;
-import io.flotilla.sim.mirror.SimulatedMirror;
 import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.transaction.Transactions;
@@ -150,7 +149,7 @@ final class Convergence {
     }
 
     /** The mirror must catch up with its idle source, and its topic must accept writes after the promotion. */
-    private void await(SimulatedMirror mirror) {
+    private void await(MirrorLoad mirror) {
         mirror.stopSource();
         await("MirrorCatchesUp", SERVICE_NANOS_MAX, () -> mirror.uncopied(liveness.expected(cluster)));
         mirror.promote();

@@ -21,14 +21,11 @@ import io.flotilla.sim.invariant.Predicate;
 import io.flotilla.sim.invariant.Predicates;
 import io.flotilla.sim.invariant.PublishedOnce;
 import io.flotilla.sim.kv.SimulatedKv;
-import io.flotilla.sim.mirror.MirrorPrefix;
-import io.flotilla.sim.mirror.SimulatedMirror;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
 import io.flotilla.sim.queue.QueueChecker;
 import io.flotilla.sim.queue.Queues;
-import io.flotilla.sim.source.ModelSource;
 import io.flotilla.sim.transaction.TransactionChecker;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.upgrade.LevelEnforced;
@@ -106,6 +103,10 @@ public final class Simulation {
 
     /** @param lines receives a readable trace; null for none */
     public Simulation(long seed, @Nullable Consumer<String> lines) {
+        this(seed, lines, Optional.empty());
+    }
+
+    Simulation(long seed, @Nullable Consumer<String> lines, Optional<MirrorFactory> mirror) {
         this.seed = seed;
         this.world = new World(seed, new Trace(lines));
         Random random = world.random("plan");
@@ -149,7 +150,8 @@ public final class Simulation {
                 transactionChecker.map(each -> new Transactions(context, each, !workload.queues())),
                 workload.queues() ? Optional.of(queues(context)) : Optional.empty(),
                 workload.kv() ? Optional.of(new SimulatedKv(context, cluster)) : Optional.empty(),
-                workload.mirror() ? Optional.of(mirror(context)) : Optional.empty());
+                mirror.map(factory -> factory.create(context, cluster, operator)));
+        clients.mirror().ifPresent(load -> predicates.add(load.invariant()));
         clients.kv().ifPresent(kv -> predicates.add(0, kv));
         this.staleCoordinator = groupChecker
                 .filter(each -> workload.stale())
@@ -177,10 +179,8 @@ public final class Simulation {
         return new GatewayClients(context, stableTopics, published);
     }
 
-    private SimulatedMirror mirror(ClientContext context) {
-        ModelSource source = cluster.env().network().source();
-        predicates.add(new MirrorPrefix(source));
-        return new SimulatedMirror(context, cluster, source, operator);
+    interface MirrorFactory {
+        MirrorLoad create(ClientContext context, Cluster cluster, Operator operator);
     }
 
     private void checkLevels(int initialLevel) {

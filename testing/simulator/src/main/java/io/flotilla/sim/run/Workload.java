@@ -104,7 +104,7 @@ public record Workload(
         return FIRST_JOBS_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
     }
 
-    /** As {@link #withQueues}, for {@code --mirror}. */
+    /** As {@link #withQueues}, for a run with a {@link MirrorLoad}. */
     public static long withMirror(long seed) {
         return FIRST_MIRROR_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
     }

@@ -20,7 +20,7 @@
  *
  * <p>The last four also delay and repeat calls between brokers. {@code Outcome} decides whether a seed is vacuous.
  *
- * <p>Seeds from 4,000,000 ({@code --mirror}) copy a topic from a model source; see {@code sim.mirror}.
+ * <p>Seeds from 4,000,000 are for a {@code MirrorLoad}, which {@code SimulationTest} supplies.
  *
  * <p>One seed in four of every kind ({@code --upgrades}) starts at a released feature level, and raises it during the
  * faults. {@code sim.upgrade} has their invariants. In every eighth seed, the brokers set {@code compression.type}.

@@ -23,8 +23,7 @@ class MirrorScenariosTest {
 
     private final QueueFixture nodes = new QueueFixture();
     private final MirrorOperator operator = new MirrorOperator(nodes.operator);
-    private final SourceLog source =
-            nodes.cluster.env().network().source().partitions().get(0);
+    private final SourceLog source = nodes.source.partitions().get(0);
 
     @Test
     void everyReplicaStartsAtTheSourcesLogStartEvenIfTheLeaderDiesOnTheWay() {

@@ -31,6 +31,7 @@ import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
 import io.flotilla.sim.rpc.LateCalls;
 import io.flotilla.sim.rpc.StubClient;
+import io.flotilla.sim.source.ModelSource;
 import io.flotilla.sim.world.Trace;
 import io.flotilla.sim.world.World;
 import io.grpc.MethodDescriptor;
@@ -54,6 +55,7 @@ final class QueueFixture {
     final World world = new World(700, new Trace(null));
     final Cluster cluster = new Cluster(world, new NodeSettings(NODES, NODES, 1, 1, 1 << 16, false, 0, 1, true));
     final Operator operator = new Operator(world, cluster.machines(), cluster::image);
+    final ModelSource source = ModelSource.install(cluster.env());
     Runnable afterEachEvent = () -> {};
 
     private final StubClient client = new StubClient(

@@ -3,8 +3,11 @@ package io.flotilla.sim.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.sim.kv.SimulatedKv;
+import io.flotilla.sim.mirror.SimulatedMirror;
+import io.flotilla.sim.source.ModelSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -116,12 +119,18 @@ class SimulationTest {
 
     @Test
     void aMirrorCopiesItsSourceAndIsDeterministic() {
-        Outcome outcome = run(Workload.withMirror(2));
+        Outcome outcome = runMirror();
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts().get("mirror: batches copied")).isPositive();
         assertThat(outcome.counts().get("mirror: local writes failed")).isPositive();
-        assertThat(run(Workload.withMirror(2))).isEqualTo(outcome);
+        assertThat(runMirror()).isEqualTo(outcome);
+    }
+
+    private static Outcome runMirror() {
+        Simulation.MirrorFactory mirror = (context, cluster, operator) ->
+                new SimulatedMirror(context, cluster, ModelSource.install(cluster.env()), operator);
+        return new Simulation(Workload.withMirror(Long.getLong("mirror.seed", 2)), null, Optional.of(mirror)).run();
     }
 
     @Test

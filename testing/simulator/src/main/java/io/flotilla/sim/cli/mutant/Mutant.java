@@ -35,8 +35,8 @@ record Mutant(
         String test,
         List<Edit> edits) {
     private static final List<String> HEADERS = List.of("bug", "rule", "predicate", "workload", "fault", "test");
-    private static final List<String> WORKLOADS = List.of(
-            "compaction", "gateway", "groups", "jobs", "kv", "mirror", "queues", "stale-coordinator", "transactions");
+    private static final List<String> WORKLOADS =
+            List.of("compaction", "gateway", "groups", "jobs", "kv", "queues", "stale-coordinator", "transactions");
 
     /** Enough seeds to contain every kind of fault that a workload can have. */
     private static final int SAMPLE_SEEDS = 200;
@@ -152,7 +152,6 @@ record Mutant(
             case "compaction" -> all.filter(seed -> Workload.of(seed).compacted());
             case "gateway" -> all.filter(seed -> Workload.of(seed).stubs());
             case "groups" -> all.filter(seed -> Workload.of(seed).grouped());
-            case "mirror" -> all.map(Workload::withMirror);
             case "jobs" -> all.map(Workload::withJobs);
             case "kv" -> all.map(Workload::withKv);
             case "queues" -> all.map(Workload::withQueues);

@@ -71,9 +71,6 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--jobs", description = "run the seeds with a queue, which are those from 3000000")
     private boolean jobs;
 
-    @Option(names = "--mirror", description = "run the seeds with a mirror, which are those from 4000000")
-    private boolean mirror;
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
@@ -81,7 +78,6 @@ public final class SimulateCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "--seeds " + seeds + ": must be at least 1");
         }
         from = queues ? Workload.withQueues(from) : kv ? Workload.withKv(from) : jobs ? Workload.withJobs(from) : from;
-        from = mirror ? Workload.withMirror(from) : from;
         if (trace) {
             return traced(out);
         }

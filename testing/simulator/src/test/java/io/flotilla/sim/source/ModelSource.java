@@ -5,6 +5,7 @@ import io.flotilla.kafka.mirror.source.SourceErrors;
 import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.sim.net.Links;
+import io.flotilla.sim.node.Environment;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import java.util.List;
@@ -57,6 +58,13 @@ public final class ModelSource {
     public ModelSource(World world, Links links) {
         this.links = links;
         this.random = world.random("source");
+    }
+
+    /** Creates the source that the nodes reach from their next start. */
+    public static ModelSource install(Environment env) {
+        var source = new ModelSource(env.world(), env.network().links());
+        env.network().sources().set(source::portOf);
+        return source;
     }
 
     public List<SourceLog> partitions() {

@@ -10,6 +10,8 @@ import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.Operator;
 import io.flotilla.sim.client.SimulatedConsumer;
 import io.flotilla.sim.client.SimulatedProducer;
+import io.flotilla.sim.invariant.Predicate;
+import io.flotilla.sim.run.MirrorLoad;
 import io.flotilla.sim.source.ModelSource;
 import io.flotilla.sim.source.SourceLog;
 import io.flotilla.sim.world.World;
@@ -29,7 +31,7 @@ import java.util.stream.Stream;
  * runs truncates partition 1. A local producer and consumer use the topic throughout. Half of the runs promote it
  * during the faults.
  */
-public final class SimulatedMirror {
+public final class SimulatedMirror implements MirrorLoad {
     private final ClientContext context;
     private final ClusterView cluster;
     private final ModelSource source;
@@ -63,8 +65,14 @@ public final class SimulatedMirror {
         operate();
     }
 
+    @Override
     public IntStream hosts() {
         return IntStream.rangeClosed(ModelSource.HOST, ModelSource.HOST + 2);
+    }
+
+    @Override
+    public Predicate invariant() {
+        return new MirrorPrefix(source);
     }
 
     private void write() {
@@ -121,12 +129,14 @@ public final class SimulatedMirror {
         context.world().at(300 * World.MS, this::operate);
     }
 
+    @Override
     public void stopSource() {
         writing = false;
         source.partitions().forEach(log -> log.endTransaction(true));
     }
 
     /** Describes one of these partitions whose offsets have not reached the source's. */
+    @Override
     public Optional<String> uncopied(List<PartitionId> available) {
         if (topic().isEmpty()) {
             return Optional.of("the mirrored topic does not exist");
@@ -149,20 +159,24 @@ public final class SimulatedMirror {
                 .anyMatch(status -> status.highWatermark() == log.end() && status.logStart() == log.start());
     }
 
+    @Override
     public void promote() {
         promotionNanos = 0;
     }
 
+    @Override
     public boolean isPromoted() {
         return topic().filter(topic -> !topic.isMirrored()).isPresent();
     }
 
     /** Returns a description of a record that is still unacknowledged. */
+    @Override
     public Supplier<Optional<String>> writeFinalRecords(List<PartitionId> available) {
         producer.writeFinalRecords(numbers(available).map(SimulatedMirror::name).toList());
         return producer::unacknowledged;
     }
 
+    @Override
     public void count(BiConsumer<String, Long> count) {
         count.accept(
                 "mirror: batches copied",
