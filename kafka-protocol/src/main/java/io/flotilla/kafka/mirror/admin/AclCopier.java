@@ -54,7 +54,8 @@ public final class AclCopier {
             return;
         }
         SecurityImage here = pass.local().image().security();
-        Set<Acl> there = convertAll(pass.source().acls(), pass.findings());
+        var bindings = pass.source().acls();
+        Set<Acl> there = convertAll(bindings, pass.findings());
         Selection selection = Selection.of(pass.mirror().settings());
         NavigableSet<String> mirrored = new TreeSet<>();
         NavigableSet<String> promoted = new TreeSet<>();
@@ -84,6 +85,7 @@ public final class AclCopier {
                 added.add(acl);
             }
         }
+        withholdUnrestricted(added, bindings, here, pass.findings());
         List<Acl> revoked = here.copiedAcls().keySet().stream()
                 .filter(acl -> here.copiedFrom(acl).equals(pass.mirror().sourceClusterId()) && !there.contains(acl))
                 .filter(followed)
@@ -101,6 +103,40 @@ public final class AclCopier {
         write(pass, Iterables.filter(revoked, Acl::allow), false);
         write(pass, Iterables.filter(added, Acl::allow), true);
         write(pass, Iterables.filter(revoked, acl -> !acl.allow()), false);
+    }
+
+    /** Removes each ALLOW that would grant more here, because a DENY that restricts it is not copied. */
+    static void withholdUnrestricted(
+            List<Acl> added, Iterable<AclBinding> source, SecurityImage here, Findings findings) {
+        Set<Acl> copied = Set.copyOf(added);
+        for (AclBinding deny : source) {
+            if (deny.entry().permissionType() == AclPermissionType.ALLOW
+                    || convertAll(List.of(deny), new Findings()).stream()
+                            .anyMatch(acl -> copied.contains(acl) || here.acls().contains(acl))) {
+                continue;
+            }
+            Predicate<Acl> restricted = acl -> acl.allow() && mayRestrict(deny, acl);
+            String problem = "it is not copied without " + deny;
+            for (Acl acl : Iterables.filter(added, restricted::test)) {
+                findings.note(describe(acl), problem, "add both with flotilla acls");
+            }
+            added.removeIf(restricted);
+        }
+    }
+
+    /** A principal that is not a user, such as a group, may include any user. */
+    private static boolean mayRestrict(AclBinding deny, Acl allow) {
+        String principal = deny.entry().principal();
+        String name = deny.pattern().name();
+        boolean coversAllowed = deny.pattern().patternType() == PatternType.PREFIXED
+                ? allow.pattern().name().startsWith(name)
+                : name.equals(ResourcePattern.WILDCARD);
+        return deny.pattern().resourceType().name().equals(allow.pattern().type().name())
+                && (coversAllowed || allow.pattern().covers(name))
+                && (principal.equals(allow.principal())
+                        || principal.equals(Acl.ANY_USER)
+                        || allow.principal().equals(Acl.ANY_USER)
+                        || !principal.startsWith(Acl.USER));
     }
 
     static Set<Acl> convertAll(Iterable<AclBinding> bindings, Findings findings) {
