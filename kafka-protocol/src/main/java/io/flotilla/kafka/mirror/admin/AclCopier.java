@@ -131,7 +131,10 @@ public final class AclCopier {
         boolean coversAllowed = deny.pattern().patternType() == PatternType.PREFIXED
                 ? allow.pattern().name().startsWith(name)
                 : name.equals(ResourcePattern.WILDCARD);
-        return deny.pattern().resourceType().name().equals(allow.pattern().type().name())
+        return deny.pattern()
+                        .resourceType()
+                        .name()
+                        .equals(allow.pattern().type().name())
                 && (coversAllowed || allow.pattern().covers(name))
                 && (principal.equals(allow.principal())
                         || principal.equals(Acl.ANY_USER)

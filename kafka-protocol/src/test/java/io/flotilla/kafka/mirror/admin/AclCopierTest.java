@@ -44,8 +44,10 @@ class AclCopierTest {
 
     @Test
     void allowIsCopiedWithOrAfterItsDeny() {
-        var source = List.of(binding("*", "User:a", AclPermissionType.ALLOW), binding("pay", "User:a", AclPermissionType.DENY));
-        List<Acl> added = new ArrayList<>(source.stream().map(AclCopier::convert).toList());
+        var source = List.of(
+                binding("*", "User:a", AclPermissionType.ALLOW), binding("pay", "User:a", AclPermissionType.DENY));
+        List<Acl> added =
+                new ArrayList<>(source.stream().map(AclCopier::convert).toList());
 
         AclCopier.withholdUnrestricted(added, source, SecurityImage.EMPTY, findings);
         assertThat(added).hasSize(2);
