@@ -259,6 +259,8 @@ public final class SliceReader {
                 if (full) {
                     return;
                 }
+            } else if (storedBytes <= BatchLayout.BASE_ENTRY_BYTES) { // allocates no lambda
+                addCopy(cursor.readBatch(), converts, expectedBytes(size, memory));
             } else {
                 DecompressionLimit.runOnStored(storedBytes, () -> {
                     addCopy(cursor.readBatch(), converts, expectedBytes(size, memory));
