@@ -245,7 +245,7 @@ final class PendingReceive {
     }
 
     private int recordBytesMax() {
-        return request.getTopicsList().stream()
+        return QueueApi.topics(request).stream()
                 .mapToInt(context.image().get()::storedBatchBytesMax)
                 .max()
                 .orElseThrow();
