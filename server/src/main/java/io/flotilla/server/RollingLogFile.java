@@ -75,7 +75,9 @@ final class RollingLogFile extends OutputStream {
 
     @Override
     public void write(byte[] entry) {
-        appender.doAppend(entry);
+        if (entry.length > 0) { // or the flush before an exit could leave an empty file
+            appender.doAppend(entry);
+        }
     }
 
     @Override

@@ -16,6 +16,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RollingLogFileTest {
     @Test
+    void emptyWriteDoesNotRotate(@TempDir Path folder) throws IOException {
+        Path file = folder.resolve("server.log");
+        try (var log = new RollingLogFile(new ContextBase(), file.toString(), new FileSize(4))) {
+            log.write("stopped".getBytes(StandardCharsets.UTF_8));
+            log.write(new byte[0]);
+        }
+
+        assertThat(file).hasContent("stopped");
+    }
+
+    @Test
     void keepsTheNewestEntriesInABoundedNumberOfFiles(@TempDir Path folder) throws IOException {
         Path file = folder.resolve("100%d (a) dir/server.log");
         try (var log = new RollingLogFile(new ContextBase(), file.toString(), new FileSize(100))) {
