@@ -34,10 +34,9 @@ final class OrderedAppends implements InvocationHandler {
 
     @Override
     public @Nullable Object invoke(Object proxy, Method method, Object[] args) throws Throwable {
-        if (method.getName().equals("appendEntriesAsync")
-                && args[0] instanceof AppendEntriesRequestProto request
-                && request.getEntriesCount() > 0) {
-            return append(request);
+        if (method.getName().equals("appendEntriesAsync") && args[0] instanceof AppendEntriesRequestProto received) {
+            AppendEntriesRequestProto request = JoiningVoter.deferElections(server, received);
+            return request.getEntriesCount() > 0 ? append(request) : server.appendEntriesAsync(request);
         }
         try {
             return method.invoke(server, args);

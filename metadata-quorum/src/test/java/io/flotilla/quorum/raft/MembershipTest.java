@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,35 @@ class MembershipTest {
             quorum.stop(initial);
 
             assertThat(quorum.leader().apply("b")).isEqualTo("2");
+        }
+    }
+
+    @Test
+    void newVoterStartsNoElectionBeforeItHasTheEntryThatAddsIt() throws Exception {
+        try (Quorum quorum = Quorum.of(3, directory, Quorum.stableLeader());
+                NetworkFaults network = new NetworkFaults()) {
+            Voter voter = Quorum.freeVoters(4).get(3);
+            Member joined = quorum.join(voter);
+            network.dropAdditionOf(voter.id());
+            assertThat(add(quorum.leader(), voter)).isEqualTo(Verdict.DONE);
+            int before = network.appendsToNewVoter();
+            Await.until("it gets heartbeats", () -> network.appendsToNewVoter() > before + 1);
+
+            network.isolate(voter.id());
+            Awaitility.await("it outlasts two election timeouts")
+                    .during(Duration.ofSeconds(7))
+                    .atMost(Duration.ofSeconds(15))
+                    .until(() -> joined.stops().isEmpty());
+            assertThat(joined.raft().isVoter()).isFalse();
+
+            network.heal();
+            Await.until("it is a voter", Duration.ofSeconds(30), joined.raft()::isVoter);
+            quorum.stop(quorum.leader());
+            Await.until(
+                    "a leader has won with its vote",
+                    Duration.ofSeconds(60),
+                    () -> quorum.members().stream()
+                            .anyMatch(member -> member.raft().isLeader()));
         }
     }
 

@@ -3,6 +3,8 @@ package io.flotilla.quorum.raft;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 
 /** Injects network partitions within this JVM: Raft requests fail on arrival, in both directions. */
@@ -12,12 +14,21 @@ final class NetworkFaults implements AutoCloseable {
 
     private final Set<String> isolated = ConcurrentHashMap.newKeySet();
     private volatile boolean everywhere;
+    private volatile String newVoter = "";
+    private final AtomicInteger appendsToNewVoter = new AtomicInteger();
 
     NetworkFaults() {
         for (String call : CALLS) {
             CodeInjectionForTesting.put(call, (local, remote, args) -> {
                 if (everywhere || isolated.contains("" + local) != isolated.contains("" + remote)) {
                     throw new IllegalStateException("cut between " + local + " and " + remote);
+                }
+                if (newVoter.equals("" + local) && args[args.length - 1] instanceof AppendEntriesRequestProto append) {
+                    if (append.getEntriesList().stream()
+                            .anyMatch(entry -> entry.getConfigurationEntry().getOldPeersCount() > 0)) {
+                        throw new IllegalStateException("dropped the addition of " + local);
+                    }
+                    appendsToNewVoter.incrementAndGet();
                 }
                 return false;
             });
@@ -39,7 +50,18 @@ final class NetworkFaults implements AutoCloseable {
         everywhere = false;
     }
 
+    /** Fails the requests that would tell this node that it is a voter. */
+    void dropAdditionOf(int id) {
+        newVoter = Integer.toString(id);
+    }
+
+    /** How many other requests that node has received. */
+    int appendsToNewVoter() {
+        return appendsToNewVoter.get();
+    }
+
     void heal() {
+        newVoter = "";
         everywhere = false;
         isolated.clear();
     }
