@@ -16,16 +16,24 @@ public final class MirrorTail {
 
     private final NavigableMap<Long, Integer> digests = new TreeMap<>();
     private final long logEnd;
+    private final long timestampMs;
 
     /** @param last the log's last batch that has records */
     public MirrorTail(BatchView last, long logEnd) {
         this.logEnd = logEnd;
+        this.timestampMs =
+                last.maxTimestampMs() > 0 ? Math.min(last.maxTimestampMs(), last.appendTimeMs()) : last.appendTimeMs();
         var records = RecordReader.of(last);
         for (int left = last.recordCount(); records.next(); left--) {
             if (left <= RECORDS_MAX) {
                 digests.put(records.offset(), digest(records));
             }
         }
+    }
+
+    /** When the last records were produced, or copied if that is earlier. */
+    public long timestampMs() {
+        return timestampMs;
     }
 
     public long firstOffset() {

@@ -1,10 +1,13 @@
 package io.flotilla.kafka.mirror.fetch;
 
+import com.google.common.collect.Lists;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.kafka.mirror.fetch.PartitionCopy.Phase;
 import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.Mirror;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -13,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -41,10 +45,11 @@ final class BrokerFetcher {
     private static final int PARTITION_BYTES_MAX = 2 << 20;
     private static final int WAIT_MS_MIN = 5;
     private static final int WAIT_MS_MAX = 500;
+    private static final long STALL_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final MirrorFetcher owner;
     private final FetcherPorts ports;
-    private final PinnedConnection connection;
+    private final Supplier<PinnedConnection> connector;
     private final Set<PartitionCopy> assigned = new LinkedHashSet<>();
 
     /** Those that wait for a local step. */
@@ -55,6 +60,15 @@ final class BrokerFetcher {
 
     private final Map<TopicPartition, PartitionCopy> session = new LinkedHashMap<>();
     private final Map<Uuid, String> topicNames = new HashMap<>();
+
+    /**
+     * Each group starts a session without the other partitions, which shows whether it has a batch, or one too large.
+     */
+    private final Deque<List<PartitionCopy>> isolated = new ArrayDeque<>();
+
+    private PinnedConnection connection;
+    private long checkedAtNanos;
+    private boolean wasIsolated;
     private int sessionId;
     private int sessionEpoch;
     private boolean staleSession;
@@ -66,7 +80,9 @@ final class BrokerFetcher {
     BrokerFetcher(MirrorFetcher owner, FetcherPorts ports, Mirror mirror, Endpoint broker) {
         this.owner = owner;
         this.ports = ports;
-        this.connection = new PinnedConnection(ports, mirror, broker, this::fail);
+        this.connector = () -> new PinnedConnection(ports, mirror, broker, this::fail);
+        this.connection = connector.get();
+        this.checkedAtNanos = ports.clock().nanos();
     }
 
     private void fail(String reason) {
@@ -121,7 +137,9 @@ final class BrokerFetcher {
                     .toList();
             if (outOfRange.isEmpty()) {
                 connection.send(
-                        new VersionedFetch(nextFetch(), !topicNames.containsKey(Uuid.ZERO_UUID)), this::onFetched);
+                        new VersionedFetch(nextFetch(), !topicNames.containsKey(Uuid.ZERO_UUID)),
+                        this::onFetched,
+                        this::onTooLarge);
             } else {
                 findStarts(outOfRange);
             }
@@ -132,8 +150,35 @@ final class BrokerFetcher {
         return copy.phase() == Phase.FIND_START && canSend(copy);
     }
 
+    /** The response is not read, so the partition with the large batch is found by bisection. */
+    private void onTooLarge(String reason) {
+        connection.close();
+        connection = connector.get();
+        staleSession = true;
+        List<PartitionCopy> suspects = List.copyOf(session.values());
+        if (suspects.size() > 1) {
+            Lists.partition(suspects, (suspects.size() + 1) / 2).forEach(isolated::push);
+        } else {
+            suspects.stream().filter(copy -> !changed.contains(copy)).forEach(copy -> copy.onBatchTooLarge(reason));
+        }
+        sendNext();
+    }
+
+    /** Empty if the next fetch is for all partitions. */
+    private List<PartitionCopy> nextIsolated() {
+        if (isolated.isEmpty() && !wasIsolated && ports.clock().nanos() - checkedAtNanos >= STALL_CHECK_NANOS) {
+            checkedAtNanos = ports.clock().nanos();
+            isolated.add(assigned.stream().filter(PartitionCopy::checkStalled).toList());
+        }
+        return isolated.isEmpty()
+                ? List.of()
+                : isolated.pop().stream().filter(this::canSend).toList();
+    }
+
     private FetchRequestData nextFetch() {
-        if (staleSession) {
+        List<PartitionCopy> group = nextIsolated();
+        wasIsolated = !group.isEmpty();
+        if (staleSession || !group.isEmpty()) {
             resetSession();
         }
         // A busy partition cannot join a fetch that waits. The longer it takes, the less a delay matters.
@@ -145,8 +190,8 @@ final class BrokerFetcher {
                 .setMaxWaitMs(busy.isEmpty() ? WAIT_MS_MAX : (int) Math.min(WAIT_MS_MAX, WAIT_MS_MIN + quietMs / 2))
                 .setSessionId(sessionId)
                 .setSessionEpoch(sessionEpoch);
-        for (PartitionCopy copy :
-                changed.stream().limit(PARTITIONS_PER_REQUEST_MAX).toList()) {
+        for (PartitionCopy copy : (group.isEmpty() ? changed : group)
+                .stream().limit(PARTITIONS_PER_REQUEST_MAX).toList()) {
             changed.remove(copy);
             if (canSend(copy)) {
                 add(request, copy);
@@ -158,7 +203,7 @@ final class BrokerFetcher {
                                 .setPartitions(List.of(copy.name.partition())));
             }
         }
-        return request;
+        return group.isEmpty() ? request : request.setMaxWaitMs(0);
     }
 
     private void add(FetchRequestData request, PartitionCopy copy) {
@@ -185,9 +230,11 @@ final class BrokerFetcher {
     private void onFetched(Sources.Response response) {
         FetchResponseData body = ((FetchResponse) response.body()).data();
         Map<PartitionCopy, PartitionData> results = new LinkedHashMap<>();
+        boolean hadRoom = body.throttleTimeMs() == 0;
         for (var topic : body.responses()) {
             String name = topic.topic().isEmpty() ? topicNames.getOrDefault(topic.topicId(), "") : topic.topic();
             for (PartitionData data : topic.partitions()) {
+                hadRoom &= FetchResponse.recordsSize(data) == 0;
                 PartitionCopy copy = session.get(new TopicPartition(name, data.partitionIndex()));
                 if (copy != null && !changed.contains(copy)) {
                     results.put(copy, data);
@@ -203,19 +250,19 @@ final class BrokerFetcher {
         if (sessionId == FetchMetadata.INVALID_SESSION_ID || body.errorCode() != Errors.NONE.code()) {
             resetSession(); // first, so that the partitions with records move behind the others
         }
-        deliver(results, response.memory());
+        deliver(results, response.memory(), hadRoom);
         sendNext();
     }
 
     /** Each partition returns its part of the memory, so a stalled disk does not hold whole responses. */
-    private void deliver(Map<PartitionCopy, PartitionData> results, MemoryPool.Lease memory) {
+    private void deliver(Map<PartitionCopy, PartitionData> results, MemoryPool.Lease memory, boolean hadRoom) {
         long total =
                 results.values().stream().mapToLong(FetchResponse::recordsSize).sum();
         owner.onFetched(total);
         memory.tryResize(Math.min(total, memory.bytes()));
         results.forEach((copy, data) -> {
             int bytes = FetchResponse.recordsSize(data);
-            CompletableFuture<?> consumed = copy.onFetched(data);
+            CompletableFuture<?> consumed = copy.onFetched(data, hadRoom);
             if (bytes > 0) {
                 var unused = consumed.thenRunAsync(
                         () -> memory.tryResize(Math.max(0, memory.bytes() - bytes)), ports.loop());

@@ -117,7 +117,7 @@ final class MirrorFetcher {
         int loads = 0;
         int maintained = 0;
         for (PartitionCopy copy : copies.values()) {
-            if (running && loads < LOG_CALLS_PER_TICK_MAX && copy.maybeLoad(nowNanos)) {
+            if (loads < LOG_CALLS_PER_TICK_MAX && copy.maybeLoad(nowNanos, running)) {
                 loads++;
             } else if (maintained < LOG_CALLS_PER_TICK_MAX && copy.maybeMaintain()) {
                 maintained++;
@@ -224,7 +224,7 @@ final class MirrorFetcher {
                 continue;
             }
             lagOffsets += copy.lag.offsets();
-            lagMs = Math.max(lagMs, copy.lag.ms());
+            lagMs = Math.max(lagMs, copy.lag.estimatedMs());
             failing += copy.error().isEmpty() || mirror.settings().paused() ? 0 : 1;
             tombstoneRisk += copy.lag.ms() > 0 && copy.lag.ms() > tombstoneRetentionMs(copy.topic()) ? 1 : 0;
         }

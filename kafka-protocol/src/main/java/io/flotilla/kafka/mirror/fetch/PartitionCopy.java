@@ -9,6 +9,8 @@ import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
+import io.flotilla.model.record.BatchRewrite;
+import io.flotilla.model.record.MirrorBatchWriter;
 import io.flotilla.model.record.MirrorTail;
 import io.flotilla.proto.v1.MirrorPartition;
 import io.flotilla.proto.v1.MirrorState;
@@ -40,6 +42,8 @@ final class PartitionCopy {
 
     /** A broker with stale metadata also reports a shorter log or no topic. Each attempt asks another broker. */
     private static final int SUSPICIONS_MAX = 7;
+
+    private static final int EMPTY_READS_MIN = 3;
 
     enum Phase {
         /** Reads the end of the local log, after a backoff. */
@@ -96,6 +100,13 @@ final class PartitionCopy {
     private Uuid sourceId = Uuid.ZERO_UUID;
     private int sourceLeaderEpoch = -1;
     private long sourceStart;
+    private long sourceStableEnd;
+
+    /** The fetch offset at the last check for progress. */
+    private long checkedOffset = -1;
+
+    /** How often the source had no batch between fetchOffset and sourceStableEnd, since either changed. */
+    private int emptyReads;
 
     /** The source's epoch of the batch that ends at logEnd; -1 if unknown. */
     private int lastEpoch = -1;
@@ -146,13 +157,18 @@ final class PartitionCopy {
         return !busy && uncommittedAppends < UNCOMMITTED_APPENDS_MAX;
     }
 
-    /** Starts the next attempt if it is due, and returns whether it was. */
-    boolean maybeLoad(long nowNanos) {
+    /** Starts the next attempt if it is due, and returns whether it read the log. A pause only reads the tail. */
+    boolean maybeLoad(long nowNanos, boolean running) {
         if (phase != Phase.LOAD || busy || nowNanos - retryAtNanos < 0) {
             return false;
         }
+        var previous = tail;
         if (tail == null || tail.isCompletedExceptionally()) {
             tail = ports.logs().tail(id, leaderEpoch);
+            ports.whenDone(tail, read -> read.map(MirrorTail::timestampMs).ifPresent(lag::inherit), retriedLater -> {});
+        }
+        if (!running) {
+            return !tail.equals(previous);
         }
         step(tail.thenCompose(read -> position()), position -> {
             lastEpoch = position.logEnd() == logEnd ? lastEpoch : -1;
@@ -234,8 +250,19 @@ final class PartitionCopy {
                         phase == Phase.PROBE ? 1 : phase == Phase.COMPARE ? Math.min(bytesMax, 128 << 10) : bytesMax);
     }
 
-    /** Completes once the records are no longer in memory. */
-    CompletableFuture<?> onFetched(PartitionData data) {
+    /** Whether the source has further offsets, and has returned none since the last call. */
+    boolean checkStalled() {
+        boolean stalled = fetchOffset == checkedOffset && fetchOffset < sourceStableEnd;
+        checkedOffset = fetchOffset;
+        return stalled;
+    }
+
+    /**
+     * Completes once the records are no longer in memory.
+     *
+     * @param hadRoom whether neither a quota nor other partitions' records limited the response
+     */
+    CompletableFuture<?> onFetched(PartitionData data, boolean hadRoom) {
         Errors code = Errors.forCode(data.errorCode());
         if (code == Errors.OFFSET_OUT_OF_RANGE) {
             phase = Phase.FIND_START;
@@ -246,6 +273,8 @@ final class PartitionCopy {
             onDiverging(data.divergingEpoch().endOffset());
         } else {
             sourceStart = data.logStartOffset();
+            emptyReads = sourceStableEnd == data.lastStableOffset() ? emptyReads : 0;
+            sourceStableEnd = data.lastStableOffset();
             lag.onProgress(logEnd, data.highWatermark());
             if (phase == Phase.PROBE) {
                 compareFrom(Math.max(
@@ -253,9 +282,30 @@ final class PartitionCopy {
                 changed();
             } else if (FetchResponse.recordsSize(data) > 0) {
                 return consume(data);
+            } else if (hadRoom
+                    && isCompactedAway(data)
+                    && fetchOffset == checkedOffset
+                    && ++emptyReads >= EMPTY_READS_MIN) {
+                var filler = new MirrorBatchWriter(fetchOffset, 0);
+                filler.skipTo(
+                        Math.min(sourceStableEnd, fetchOffset + MirrorBatchWriter.OFFSETS_MAX),
+                        BatchRewrite.NO_TIMESTAMP);
+                return onConverted(new Batches(filler.finish(), filler.nextOffset(), -1, OptionalLong.empty()));
             }
         }
         return CompletableFuture.completedFuture(null);
+    }
+
+    /**
+     * Before KAFKA-17076, the cleaner could remove a log's last batches. A read that finds no batch in any segment has
+     * no list of aborted transactions, whereas one that may not return its batch yet has an empty list.
+     */
+    private boolean isCompactedAway(PartitionData empty) {
+        return fetchOffset < sourceStableEnd && empty.abortedTransactions() == null && mayLackRecords();
+    }
+
+    void onBatchTooLarge(String reason) {
+        stop("the source's batch at offset " + fetchOffset + " cannot be fetched: " + reason);
     }
 
     private void onDiverging(long epochEnd) {
@@ -353,6 +403,7 @@ final class PartitionCopy {
 
     private CompletableFuture<?> onConverted(Batches batches) {
         busy = false;
+        emptyReads = 0;
         if (batches.difference().isPresent()) {
             stopDiverged("the source was truncated or replaced: its offset "
                     + batches.difference().getAsLong() + " differs from the copy");
@@ -455,6 +506,7 @@ final class PartitionCopy {
         phase = phase == Phase.STOPPED ? phase : Phase.LOAD;
         busy = false;
         uncommittedAppends = 0;
+        emptyReads = 0;
         lag.onContactLost();
         if (sourceLeader != null) {
             sourceLeader.remove(this);

@@ -2,6 +2,8 @@ package io.flotilla.kafka.mirror.fetch;
 
 import io.flotilla.kafka.mirror.source.SourceErrors;
 import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.Mirror;
 import java.util.List;
@@ -32,6 +34,11 @@ final class PinnedConnection {
 
     /** One request at a time. No callback runs after {@link #close}. */
     void send(AbstractRequest.Builder<?> request, Consumer<Sources.Response> onResponse) {
+        send(request, onResponse, onFailure);
+    }
+
+    /** @param onTooLarge runs if the response exceeds the size limit, and must close the connection */
+    void send(AbstractRequest.Builder<?> request, Consumer<Sources.Response> onResponse, Consumer<String> onTooLarge) {
         ports.whenDone(
                 connection.send(verified ? request : new MetadataRequest.Builder(List.of(), false)),
                 response -> {
@@ -41,13 +48,14 @@ final class PinnedConnection {
                     }
                     response.memory().release();
                     if (!closed && verify(((MetadataResponse) response.body()).clusterId())) {
-                        send(request, onResponse);
+                        send(request, onResponse, onTooLarge);
                     }
                 },
                 failure -> {
                     if (!closed) {
-                        onFailure.accept(SourceErrors.translate(broker.toString(), failure)
-                                .message());
+                        FlotillaError error = SourceErrors.translate(broker.toString(), failure);
+                        (verified && error.code() == ErrorCode.MESSAGE_TOO_LARGE ? onTooLarge : onFailure)
+                                .accept(error.message());
                     }
                 });
     }

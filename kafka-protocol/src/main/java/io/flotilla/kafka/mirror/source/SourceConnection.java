@@ -1,6 +1,8 @@
 package io.flotilla.kafka.mirror.source;
 
 import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -76,7 +78,11 @@ final class SourceConnection implements Sources.Connection {
             return result;
         } catch (IOException | RuntimeException e) {
             lease.release();
-            throw SourceErrors.exception("source " + broker + ": " + describe(e) + " (" + origin + ")");
+            String message = "source " + broker + ": " + describe(e);
+            throw ready && rejection != null
+                    ? FlotillaError.notApplied(ErrorCode.MESSAGE_TOO_LARGE, message)
+                            .exception()
+                    : SourceErrors.exception(message + " (" + origin + ")");
         }
     }
 

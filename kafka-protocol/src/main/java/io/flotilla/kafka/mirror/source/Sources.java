@@ -45,7 +45,10 @@ public interface Sources {
 
     /** One connection, which is never reopened, so all its responses come from the same process. */
     interface Connection {
-        /** Sends one request at a time. Completes on any thread; after a failure, the connection must be closed. */
+        /**
+         * Sends one request at a time. Completes on any thread; after a failure, the connection must be closed. A
+         * response above the size limit fails with MESSAGE_TOO_LARGE.
+         */
         CompletableFuture<Response> send(AbstractRequest.Builder<?> request);
 
         /** Does not block. */

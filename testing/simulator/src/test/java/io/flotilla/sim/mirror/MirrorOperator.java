@@ -8,6 +8,7 @@ import io.flotilla.proto.internal.v1.MirrorOperation;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.sim.client.Operator;
 import io.flotilla.sim.source.ModelSource;
+import java.util.Map;
 import java.util.UUID;
 
 /** Submits the controller operations of a mirror of the model source. Any of them may be lost. */
@@ -21,6 +22,10 @@ public record MirrorOperator(Operator operator) {
     }
 
     public void createTopic(int partitions) {
+        createTopic(partitions, Map.of());
+    }
+
+    public void createTopic(int partitions, Map<String, String> configs) {
         var operation = MirrorOperation.newBuilder();
         operation
                 .getSyncBuilder()
@@ -30,6 +35,7 @@ public record MirrorOperator(Operator operator) {
                 .setName(ModelSource.TOPIC)
                 .setPartitions(partitions)
                 .setReplicationFactor(3)
+                .putAllConfigs(configs)
                 .putConfigs(TopicConfigKey.MIN_INSYNC_REPLICAS.key(), "2")
                 .putConfigs(TopicConfigKey.DURABILITY.key(), "synced");
         submit(operation);

@@ -14,6 +14,7 @@ import io.flotilla.sim.source.ModelSource;
 import io.flotilla.sim.source.SourceLog;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -74,6 +75,46 @@ class MirrorScenariosTest {
     }
 
     @Test
+    void compactedTailWithoutBatchesIsFilledButWithheldRecordsAreNot() {
+        source.append(2, 0, false);
+        source.append(3, 0, false);
+        source.compactFrom(2);
+        source.setWithheld(true);
+        create(1, Map.of("cleanup.policy", "compact"));
+        nodes.run(Duration.ofSeconds(15));
+        assertThat(logs().map(PartitionLog::logEnd)).containsOnly(0L);
+
+        source.setWithheld(false);
+        awaitCopy();
+        source.append(3, 0, false);
+        source.compactFrom(0); // nothing is left to compare
+        source.electLeader();
+
+        awaitCopy();
+        assertThat(receiveAll()).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void responseThatIsTooLargeStopsOnlyThePartitionWithTheLargeBatch() {
+        source.append(1, 0, false);
+        create(2, Map.of());
+        awaitCopy();
+        nodes.operator.reassign(
+                ModelSource.TOPIC, 1, List.of(topic().partitions().get(0).leader()));
+        nodes.run(Duration.ofSeconds(15));
+        assertThat(topic().partitions().get(1).leader())
+                .isEqualTo(topic().partitions().get(0).leader());
+
+        nodes.source.partitions().get(1).append(5_000, 0, false);
+        source.append(1, 0, false);
+        nodes.run(Duration.ofSeconds(5));
+
+        assertThat(topic().mirror().orElseThrow().stopped()).containsOnlyKeys(1);
+        assertThat(topic().mirror().orElseThrow().stopped().get(1)).contains("offset 0", "too large");
+        awaitCopy();
+    }
+
+    @Test
     void deadLetterWaitsForThePromotionOfItsTopic() {
         create();
         nodes.create();
@@ -96,9 +137,13 @@ class MirrorScenariosTest {
     }
 
     private void create() {
+        create(1, Map.of());
+    }
+
+    private void create(int partitions, Map<String, String> configs) {
         operator.create();
         nodes.run(Duration.ofSeconds(1));
-        operator.createTopic(1);
+        operator.createTopic(partitions, configs);
     }
 
     private void awaitCopy() {

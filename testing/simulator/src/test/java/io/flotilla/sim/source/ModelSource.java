@@ -3,6 +3,8 @@ package io.flotilla.sim.source;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.kafka.mirror.source.SourceErrors;
 import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Environment;
@@ -50,6 +52,7 @@ public final class ModelSource {
 
     private static final int BROKERS = 2;
     private static final int POLL_MS = 100;
+    private static final int RESPONSE_BYTES_MAX = 10_000;
 
     private final Links links;
     private final Random random;
@@ -130,6 +133,13 @@ public final class ModelSource {
         return data.setPartitionIndex(asked.partition());
     }
 
+    private static boolean isTooLarge(FetchResponse response) {
+        return response.data().responses().get(0).partitions().stream()
+                        .mapToInt(FetchResponse::recordsSize)
+                        .sum()
+                > RESPONSE_BYTES_MAX;
+    }
+
     private static boolean endsWait(PartitionData data) {
         return data.errorCode() != Errors.NONE.code() || FetchResponse.recordsSize(data) > 0;
     }
@@ -154,7 +164,11 @@ public final class ModelSource {
             AbstractRequest request = builder.build();
             var result = new CompletableFuture<Sources.Response>();
             Consumer<AbstractResponse> respond = body -> process.at(links.delayNanos(HOST, process.node()), () -> {
-                if (links.isOpenBothWays(HOST, process.node()) && random.nextInt(200) > 0) {
+                if (body instanceof FetchResponse fetch && isTooLarge(fetch)) {
+                    result.completeExceptionally(
+                            FlotillaError.notApplied(ErrorCode.MESSAGE_TOO_LARGE, "the response is too large")
+                                    .exception());
+                } else if (links.isOpenBothWays(HOST, process.node()) && random.nextInt(200) > 0) {
                     result.complete(new Sources.Response(body, request.version(), memory.emptyLease()));
                 } else {
                     result.completeExceptionally(SourceErrors.exception("the connection was closed"));

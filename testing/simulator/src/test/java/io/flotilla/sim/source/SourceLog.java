@@ -40,6 +40,7 @@ public final class SourceLog {
     private long end;
     private long nextValue;
     private int leaderEpoch;
+    private boolean withheld;
 
     public long start() {
         return start;
@@ -111,6 +112,16 @@ public final class SourceLog {
         start = Math.max(start, offset);
     }
 
+    /** Removes the batches from this offset on, and keeps the log end, as the cleaner of Kafka 3.8 may. */
+    public void compactFrom(long offset) {
+        batches.tailMap(offset).clear();
+    }
+
+    /** Fetches return no records meanwhile, as when a new leader has yet to locate its high watermark. */
+    public void setWithheld(boolean withheld) {
+        this.withheld = withheld;
+    }
+
     public void electLeader() {
         leaderEpoch++;
     }
@@ -135,7 +146,7 @@ public final class SourceLog {
         long stableEnd = open.isEmpty() ? end : open.firstKey();
         var readable =
                 batches.subMap(Math.min(offset, stableEnd), stableEnd).values().iterator();
-        if (readable.hasNext()) {
+        if (readable.hasNext() && !withheld) {
             ByteBuffer first = readable.next().duplicate();
             ByteBuffer bytes =
                     ByteBuffer.allocate(Math.max(bytesMax, first.limit())).put(first);
@@ -148,10 +159,13 @@ public final class SourceLog {
         return data.setLogStartOffset(start)
                 .setHighWatermark(end)
                 .setLastStableOffset(stableEnd)
-                .setAbortedTransactions(aborts.tailMap(offset).values().stream()
-                        .map(first -> new AbortedTransaction()
-                                .setProducerId(PRODUCER_ID)
-                                .setFirstOffset(first))
-                        .toList());
+                .setAbortedTransactions(
+                        offset < stableEnd && batches.ceilingKey(offset) == null
+                                ? null
+                                : aborts.tailMap(offset).values().stream()
+                                        .map(first -> new AbortedTransaction()
+                                                .setProducerId(PRODUCER_ID)
+                                                .setFirstOffset(first))
+                                        .toList());
     }
 }

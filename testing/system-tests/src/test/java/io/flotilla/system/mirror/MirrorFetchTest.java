@@ -173,6 +173,26 @@ class MirrorFetchTest {
         awaitCopied("slow", 20);
     }
 
+    @Test
+    void lagAfterARestartCountsFromTheLastCopiedRecord() {
+        create("behind", Map.of());
+        try (var producer = new Producer(SOURCE.config(Map.of()))) {
+            long hourAgoMs = System.currentTimeMillis() - 3_600_000;
+            producer.send(new ProducerRecord("behind", 0, hourAgoMs, null, new byte[1], List.of()))
+                    .join();
+        }
+        start("behind");
+        awaitCopied("behind", 11);
+        pause(List.of("behind"));
+
+        TARGET.stop(1);
+        TARGET.startInOrder(1);
+
+        Await.until("the lag is an hour", TIMEOUT, () -> metric("lag_seconds") >= 3_600);
+        alter(MirrorSettings.newBuilder().setPaused(false));
+        awaitMetric("lag_seconds", 0);
+    }
+
     private void start(String name) {
         mirror = name;
         target.mirrors().createMirror(name, settings().build());
