@@ -48,11 +48,16 @@ public record MirrorOperations(String name, String sourceClusterId) {
     }
 
     public Command.Builder stop(TopicId topic, String reason, int... partitions) {
+        return stop(topic, 0, reason, partitions);
+    }
+
+    public Command.Builder stop(TopicId topic, int leaderEpoch, String reason, int... partitions) {
         StopMirrorPartitions.Builder stop = StopMirrorPartitions.newBuilder();
         for (int partition : partitions) {
             stop.addPartitionsBuilder()
                     .setTopicId(Ids.bytes(topic))
                     .setPartition(partition)
+                    .setLeaderEpoch(leaderEpoch)
                     .setReason(reason);
         }
         return command(MirrorOperation.newBuilder().setStop(stop));

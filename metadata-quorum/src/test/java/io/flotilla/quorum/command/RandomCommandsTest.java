@@ -149,7 +149,8 @@ class RandomCommandsTest {
             case 3 -> cluster.run(mirror.delete(random.nextInt(8) == 0));
             case 4, 5 ->
                 anyTopic(random)
-                        .ifPresent(topic -> cluster.run(mirror.stop(topic.id(), "diverged", random.nextInt(3))));
+                        .ifPresent(topic -> cluster.run(mirror.stop(
+                                topic.id(), topic.partitions().get(0).leaderEpoch(), "diverged", random.nextInt(3))));
             case 6, 7 ->
                 anyTopic(random)
                         .ifPresent(topic ->

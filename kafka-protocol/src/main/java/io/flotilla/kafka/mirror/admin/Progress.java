@@ -122,6 +122,8 @@ final class Progress {
                 .filter(state -> !responded.contains(state.leader()))
                 .isPresent()) {
             partition.setState(MirrorState.MIRROR_STATE_RETRYING).setError("its leader in this cluster is unavailable");
+        } else if (partition.getState() == MirrorState.MIRROR_STATE_STOPPED) {
+            partition.setState(MirrorState.MIRROR_STATE_RETRYING); // a resume clears only a stop that is recorded
         }
         return partition.build();
     }

@@ -145,6 +145,7 @@ final class MirrorFetcher {
                     .addPartitionsBuilder()
                     .setTopicId(Ids.bytes(copy.id.topic()))
                     .setPartition(copy.id.partition())
+                    .setLeaderEpoch(copy.leaderEpoch)
                     .setReason(copy.error());
         }
         recording = true;

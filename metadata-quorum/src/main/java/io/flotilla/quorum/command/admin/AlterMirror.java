@@ -111,18 +111,31 @@ final class AlterMirror {
         Mirror.Settings settings = MirrorMessages.settings(mirror.settings(), changes);
         set(settings, mirror.promoted());
         if (changes.hasPaused() && !changes.getPaused()) {
-            topics().forEach(topic -> set(topic, state(topic).withStopped(TreePMap.empty())));
+            topics().forEach(this::resume);
         }
         return MirrorRules.validate(settings);
     }
 
-    /** Keeps a partition's first reason, and ignores one that was promoted or deleted in the meantime. */
+    /** The new leader epoch fences a repeat of the stop that is still in flight. */
+    private void resume(TopicImage topic) {
+        for (int number : state(topic).stopped().keySet()) {
+            var change = draft.changeOf(topic.settings(), topic.partitions().get(number));
+            draft.apply(topic, number, change.bumpLeaderEpoch());
+        }
+        set(topic, state(topic).withStopped(TreePMap.empty()));
+    }
+
+    /** Keeps a partition's first reason, and ignores one that was resumed, promoted or deleted in the meantime. */
     private void stop(StopMirrorPartitions request) {
         Map<TopicId, PSortedMap<Integer, String>> byTopic = new TreeMap<>();
         for (StoppedMirrorPartition partition : request.getPartitionsList()) {
             TopicImage topic = topic(partition.getTopicId()).orElse(null);
             int number = partition.getPartition();
-            if (topic != null && topic.isMirrored() && topic.partition(number).isPresent()) {
+            if (topic != null
+                    && topic.isMirrored()
+                    && topic.partition(number)
+                            .filter(state -> state.leaderEpoch() == partition.getLeaderEpoch())
+                            .isPresent()) {
                 PSortedMap<Integer, String> stopped =
                         byTopic.getOrDefault(topic.id(), state(topic).stopped());
                 String reason = stopped.size() < REASONS_MAX ? truncated(partition.getReason()) : REASON_OMITTED;

@@ -174,7 +174,7 @@ class AlterMirrorTest {
         run(OLD.pause(false));
         run(OLD.promote(orders, 7, false));
         unchanged(OLD.sync(source("orders", 9)));
-        unchanged(OLD.stop(orders, "diverged", 0));
+        unchanged(OLD.stop(orders, 1, "diverged", 0));
 
         run(OLD.promote(orders, 7, true));
         run(OLD.pause(false));
@@ -193,6 +193,20 @@ class AlterMirrorTest {
 
         run(OLD.pause(false));
         assertThat(state().stopped()).isEmpty();
+    }
+
+    @Test
+    void aStopFromBeforeTheResumeIsIgnored() {
+        Command.Builder delayed = OLD.stop(orders, "truncated", 1);
+        run(delayed);
+        run(OLD.pause(false));
+
+        unchanged(delayed);
+        assertThat(topic("orders").partitions())
+                .extracting(PartitionState::leaderEpoch)
+                .containsExactly(0, 1);
+        run(OLD.stop(orders, 1, "again", 1));
+        assertThat(state().stopped()).isEqualTo(Map.of(1, "again"));
     }
 
     @Test
