@@ -164,7 +164,9 @@ public final class Broker {
                 services.groups,
                 services.shares.admin,
                 base.security.authorizer());
-        var api = new MirrorApi(target, base.ports.sources(), base.ports.mirrorTasks(), fetchers::progress);
+        // Not the fetchers' pool, which a backlog keeps full. A response is counted twice, for its decoded form.
+        var memory = new MemoryPool(base.budget.limitBytes() / 32, bytes -> base.budget.addPooled(2 * bytes));
+        var api = new MirrorApi(target, base.ports.sources(), memory, base.ports.mirrorTasks(), fetchers::progress);
         base.applied.addListeners(api);
         base.coordinators.addService(MirrorServices.forPeers(api, base.admission::checkCluster, base.clock));
         return api;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Throwables;
+import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.kafka.mirror.source.Credentials;
 import io.flotilla.kafka.mirror.source.NetworkSources;
 import io.flotilla.kafka.mirror.source.Sources;
@@ -115,9 +116,10 @@ class MirrorCredentialsTest {
                     }))
                     .start();
             var sources = new NetworkSources(servers -> find(address), Runnable::run);
-            return Throwables.getStackTraceAsString(assertThatThrownBy(() -> sources.admin(address))
-                    .isInstanceOf(FlotillaException.class)
-                    .actual());
+            return Throwables.getStackTraceAsString(
+                    assertThatThrownBy(() -> sources.admin(address, new MemoryPool(0, bytes -> {})))
+                            .isInstanceOf(FlotillaException.class)
+                            .actual());
         }
     }
 

@@ -5,6 +5,7 @@ import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.data.ControllerRevision;
+import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -44,6 +45,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.Admin;
 
 /**
  * Authorizes, audits and runs the requests of mirror.proto. Futures fail with a FlotillaException. Thread-safe; never
@@ -53,7 +55,7 @@ public final class MirrorApi implements MetadataListener {
     private static final int REQUESTS_MAX = 8;
 
     private final TargetCluster local;
-    private final Sources sources;
+    private final Function<String, Admin> sources;
     private final Executor threads;
     private final Function<String, CompletableFuture<List<MirrorTopic>>> fetchProgress;
     private final ControllerRevision controllerRevision;
@@ -65,21 +67,23 @@ public final class MirrorApi implements MetadataListener {
     private final Semaphore describeRequests = new Semaphore(REQUESTS_MAX);
 
     /**
+     * @param memory for the sources' responses
      * @param threads starts each task at once; this class bounds their number
      * @param fetchProgress reports a mirror's partitions that this broker leads
      */
     public MirrorApi(
             TargetCluster local,
             Sources sources,
+            MemoryPool memory,
             Executor threads,
             Function<String, CompletableFuture<List<MirrorTopic>>> fetchProgress) {
         this.local = local;
-        this.sources = sources;
+        this.sources = address -> sources.admin(address, memory);
         this.threads = threads;
         this.fetchProgress = fetchProgress;
         this.controllerRevision =
                 new ControllerRevision(local.controller(), local.peers().clock());
-        this.sync = new MirrorSync(local, sources, threads);
+        this.sync = new MirrorSync(local, this.sources, threads);
     }
 
     public CompletableFuture<CheckMirrorResponse> check(CheckMirrorRequest request, CallContext caller) {

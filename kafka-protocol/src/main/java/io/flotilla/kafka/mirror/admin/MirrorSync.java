@@ -1,7 +1,6 @@
 package io.flotilla.kafka.mirror.admin;
 
 import com.google.common.collect.Maps;
-import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
@@ -13,6 +12,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.Admin;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +27,7 @@ final class MirrorSync {
     private static final int PASSES_PER_RELEASE = 300;
 
     private final TargetCluster local;
-    private final Sources sources;
+    private final Function<String, Admin> sources;
     private final Executor threads;
 
     /** The findings of the last pass, for each mirror that has a thread. */
@@ -34,7 +35,7 @@ final class MirrorSync {
 
     private volatile boolean stopped;
 
-    MirrorSync(TargetCluster local, Sources sources, Executor threads) {
+    MirrorSync(TargetCluster local, Function<String, Admin> sources, Executor threads) {
         this.local = local;
         this.sources = sources;
         this.threads = threads;
@@ -99,11 +100,15 @@ final class MirrorSync {
 
     private void copyUntilFailure(Task task, Mirror mirror) {
         try (var source = new SourceCluster(sources, mirror.settings(), task)) {
+            Map<Integer, TopicCopier.Outcome> outcomes = new HashMap<>();
             for (long number = 0; isAssigned(mirror); number++) {
                 long startMs = task.nowMs();
+                if (number % PASSES_PER_RELEASE == 0) {
+                    outcomes.clear(); // the defaults in the controller's file change without a revision
+                }
                 source.requireSourceOf(mirror);
                 var pass = new TopicCopier(task, local, source, mirror, new Findings());
-                Set<String> topics = pass.copy(name -> true).keySet();
+                Set<String> topics = pass.copy(name -> true, outcomes).keySet();
                 pass.findings().attempt("ACLs", () -> AclCopier.copy(pass));
                 new OffsetCopier(pass, topics).copy(number % PASSES_PER_RELEASE == 0);
                 publish(mirror, pass.findings());

@@ -2,7 +2,6 @@ package io.flotilla.kafka.mirror.admin;
 
 import com.google.common.base.Ascii;
 import com.google.common.collect.Maps;
-import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -22,8 +21,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
@@ -64,19 +66,20 @@ final class Promotion {
     }
 
     PromoteMirrorResponse force() {
-        return promote(Maps.transformValues(topics(), topic -> -1L));
+        return promote(Maps.transformValues(topics(), topic -> -1L)).build();
     }
 
-    PromoteMirrorResponse run(Sources sources) {
+    PromoteMirrorResponse run(Function<String, Admin> sources) {
         requireCopying();
         try (var source = connect(sources)) {
-            PromoteMirrorResponse response = promote(mirror.promoted() ? Map.of() : awaitCaughtUp(source));
-            verify(source);
-            return response;
+            Map<String, Long> sums = mirror.promoted() ? Map.of() : awaitCaughtUp(source);
+            PromoteMirrorResponse.Builder response = promote(sums);
+            verify(source, sums.keySet());
+            return response.addAllFindings(findings.list()).build();
         }
     }
 
-    private SourceCluster connect(Sources sources) {
+    private SourceCluster connect(Function<String, Admin> sources) {
         try {
             return new SourceCluster(sources, mirror.settings(), task);
         } catch (FlotillaException e) {

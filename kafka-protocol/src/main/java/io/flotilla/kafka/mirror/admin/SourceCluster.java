@@ -3,7 +3,6 @@ package io.flotilla.kafka.mirror.admin;
 import com.google.common.base.Strings;
 import com.google.common.collect.Maps;
 import io.flotilla.kafka.mirror.source.SourceErrors;
-import io.flotilla.kafka.mirror.source.Sources;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
@@ -20,9 +19,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -45,10 +46,10 @@ public final class SourceCluster implements AutoCloseable {
     private final Admin admin;
     private final Task task;
 
-    SourceCluster(Sources sources, Mirror.Settings settings, Task task) {
+    SourceCluster(Function<String, Admin> sources, Mirror.Settings settings, Task task) {
         this.address = settings.sourceBootstrapServers();
         this.task = task;
-        this.admin = sources.admin(address);
+        this.admin = sources.apply(address);
     }
 
     public Admin admin() {

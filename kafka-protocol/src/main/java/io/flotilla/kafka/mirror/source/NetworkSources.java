@@ -4,6 +4,7 @@ import com.google.common.base.Preconditions;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashSet;
@@ -61,15 +62,17 @@ public final class NetworkSources implements Sources {
 
     /** Admin retries most failures until it times out, so a connection of our own finds their cause first. */
     @Override
-    public Admin admin(String bootstrapServers) {
+    public Admin admin(String bootstrapServers, MemoryPool memory) {
         List<Endpoint> servers = Sources.parse(bootstrapServers);
         Credentials current = credentials.apply(servers);
         Set<String> failures = new LinkedHashSet<>();
         for (Endpoint server : servers) {
-            var probe = new SourceConnection(() -> current, server, new MemoryPool(0, bytes -> {}), threads);
+            var probe = new SourceConnection(() -> current, server, memory, threads);
             try {
-                probe.call(new MetadataRequest.Builder(List.of(), false));
-                return newAdmin(server, current);
+                probe.call(new MetadataRequest.Builder(List.of(), false))
+                        .memory()
+                        .release();
+                return newAdmin(server, current, memory);
             } catch (FlotillaException e) {
                 failures.add(e.error().message());
             } finally {
@@ -81,7 +84,7 @@ public final class NetworkSources implements Sources {
     }
 
     /** Admin.create accepts responses of any size. Only a package-private factory takes another network client. */
-    private static Admin newAdmin(Endpoint server, Credentials credentials) {
+    private static Admin newAdmin(Endpoint server, Credentials credentials, MemoryPool memory) {
         var config = new AdminClientConfig(Map.of(
                 AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG,
                 server.toString(),
@@ -97,7 +100,7 @@ public final class NetworkSources implements Sources {
                 SourceChannels.builder(credentials, bytes -> Preconditions.checkState(bytes <= HANDSHAKE_BYTES_MAX)),
                 metadata.updater(),
                 RESPONSE_BYTES_MAX,
-                org.apache.kafka.common.memory.MemoryPool.NONE);
+                new AdminBuffers(memory));
         try {
             Method factory = KafkaAdminClient.class.getDeclaredMethod(
                     "createInternal",
@@ -120,18 +123,36 @@ public final class NetworkSources implements Sources {
             MetadataUpdater metadata,
             int responseBytesMax,
             org.apache.kafka.common.memory.MemoryPool buffers) {
-        var selector = new Selector(
-                responseBytesMax,
-                Selector.NO_IDLE_TIMEOUT_MS,
-                new Metrics(),
-                Time.SYSTEM,
-                CLIENT_ID,
-                Map.of(),
-                false,
-                false,
-                channels,
-                buffers,
-                SourceChannels.SILENT);
+        var selector =
+                new Selector(
+                        responseBytesMax,
+                        Selector.NO_IDLE_TIMEOUT_MS,
+                        new Metrics(),
+                        Time.SYSTEM,
+                        CLIENT_ID,
+                        Map.of(),
+                        false,
+                        false,
+                        channels,
+                        buffers,
+                        SourceChannels.SILENT) {
+                    @Override
+                    public void poll(long timeoutMs) throws IOException {
+                        releaseDecoded();
+                        super.poll(buffers instanceof AdminBuffers admin ? admin.startPoll(timeoutMs) : timeoutMs);
+                    }
+
+                    @Override
+                    public void close() {
+                        releaseDecoded();
+                        super.close();
+                    }
+
+                    /** Kafka's clients release only the buffers of incomplete responses. */
+                    private void releaseDecoded() {
+                        completedReceives().forEach(receive -> buffers.release(receive.payload()));
+                    }
+                };
         return new NetworkClient(
                 selector,
                 metadata,

@@ -29,7 +29,7 @@ public interface Sources {
      *
      * @throws io.flotilla.model.error.FlotillaException with the cause and the remedy
      */
-    Admin admin(String bootstrapServers);
+    Admin admin(String bootstrapServers, MemoryPool memory);
 
     /** Reads bootstrap servers. As in Kafka's clients, a prefix such as {@code SSL://} has no effect. */
     static List<Endpoint> parse(String bootstrapServers) {

@@ -83,7 +83,7 @@ public final class ModelSource {
             }
 
             @Override
-            public Admin admin(String bootstrapServers) {
+            public Admin admin(String bootstrapServers, MemoryPool memory) {
                 throw SourceErrors.exception("the model source has no admin API");
             }
         };
