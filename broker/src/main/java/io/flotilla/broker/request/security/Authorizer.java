@@ -63,6 +63,10 @@ public final class Authorizer {
         return settings.enabled();
     }
 
+    public boolean allowsWithoutAcls() {
+        return settings.allowsWithoutAcls();
+    }
+
     public AuditLog audit() {
         return audit;
     }

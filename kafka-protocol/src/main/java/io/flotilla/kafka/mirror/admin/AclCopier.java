@@ -1,5 +1,6 @@
 package io.flotilla.kafka.mirror.admin;
 
+import com.google.common.base.Enums;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import com.google.protobuf.Message;
@@ -71,7 +72,7 @@ public final class AclCopier {
                         && (!acl.allow()
                                 || (acl.pattern().type() == Resource.Type.TOPIC
                                         && selection.topic(acl.pattern().name()))));
-        List<Acl> added = new ArrayList<>();
+        List<Acl> wanted = new ArrayList<>();
         for (Acl acl : Sets.filter(there, each -> !here.acls().contains(each))) {
             // The source is often closed to the clients of a promoted topic, which must not affect them here.
             if (acl.pattern().type() == Resource.Type.CLUSTER
@@ -82,33 +83,37 @@ public final class AclCopier {
                                 "it could lock out this cluster's users, and is not copied",
                                 "add it with flotilla acls if it is needed");
             } else if (followed.test(acl)) {
-                added.add(acl);
+                wanted.add(acl);
             }
         }
-        withholdUnrestricted(added, bindings, here, pass.findings());
         List<Acl> revoked = here.copiedAcls().keySet().stream()
-                .filter(acl -> here.copiedFrom(acl).equals(pass.mirror().sourceClusterId()) && !there.contains(acl))
+                .filter(acl -> here.copiedFrom(acl).equals(pass.mirror().sourceClusterId()))
                 .filter(followed)
                 .collect(Collectors.toCollection(ArrayList::new));
+        revoked.stream().filter(there::contains).forEach(wanted::add);
+        withholdUnrestricted(wanted, bindings, here, pass.findings());
+        // With allow.everyone.if.no.acl.found, deleting a restricted ALLOW could open its resource to all users.
+        revoked.removeAll(pass.local().authorizer().allowsWithoutAcls() ? there : Set.copyOf(wanted));
+        wanted.removeIf(here.acls()::contains);
         revoked.stream()
                 .filter(acl -> covers(acl, promoted))
                 .forEach(acl -> pass.findings()
                         .note(
                                 describe(acl),
-                                "the source has revoked it, but it also covers a promoted topic",
+                                "the source has revoked or restricted it, but it also covers a promoted topic",
                                 "remove it with flotilla acls"));
         revoked.removeIf(acl -> covers(acl, promoted));
         // Restrictions go first, so that no step allows more than both the old and the new ACLs do.
-        write(pass, Iterables.filter(added, acl -> !acl.allow()), true);
+        write(pass, Iterables.filter(wanted, acl -> !acl.allow()), true);
         write(pass, Iterables.filter(revoked, Acl::allow), false);
-        write(pass, Iterables.filter(added, Acl::allow), true);
+        write(pass, Iterables.filter(wanted, Acl::allow), true);
         write(pass, Iterables.filter(revoked, acl -> !acl.allow()), false);
     }
 
     /** Removes each ALLOW that would grant more here, because a DENY that restricts it is not copied. */
     static void withholdUnrestricted(
-            List<Acl> added, Iterable<AclBinding> source, SecurityImage here, Findings findings) {
-        Set<Acl> copied = Set.copyOf(added);
+            List<Acl> wanted, Iterable<AclBinding> source, SecurityImage here, Findings findings) {
+        Set<Acl> copied = Set.copyOf(wanted);
         for (AclBinding deny : source) {
             if (deny.entry().permissionType() == AclPermissionType.ALLOW
                     || convertAll(List.of(deny), new Findings()).stream()
@@ -117,10 +122,10 @@ public final class AclCopier {
             }
             Predicate<Acl> restricted = acl -> acl.allow() && mayRestrict(deny, acl);
             String problem = "it is not copied without " + deny;
-            for (Acl acl : Iterables.filter(added, restricted::test)) {
+            for (Acl acl : Iterables.filter(wanted, restricted::test)) {
                 findings.note(describe(acl), problem, "add both with flotilla acls");
             }
-            added.removeIf(restricted);
+            wanted.removeIf(restricted);
         }
     }
 
@@ -128,6 +133,9 @@ public final class AclCopier {
     private static boolean mayRestrict(AclBinding deny, Acl allow) {
         String principal = deny.entry().principal();
         String name = deny.pattern().name();
+        AclOperation denied = Enums.getIfPresent(
+                        AclOperation.class, deny.entry().operation().name())
+                .or(AclOperation.ALL);
         boolean coversAllowed = deny.pattern().patternType() == PatternType.PREFIXED
                 ? allow.pattern().name().startsWith(name)
                 : name.equals(ResourcePattern.WILDCARD);
@@ -135,6 +143,7 @@ public final class AclCopier {
                         .resourceType()
                         .name()
                         .equals(allow.pattern().type().name())
+                && (denied == AclOperation.ALL || allow.operation().allows(denied))
                 && (coversAllowed || allow.pattern().covers(name))
                 && (principal.equals(allow.principal())
                         || principal.equals(Acl.ANY_USER)

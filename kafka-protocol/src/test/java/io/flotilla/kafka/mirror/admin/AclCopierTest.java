@@ -42,6 +42,19 @@ class AclCopierTest {
         assertThat(findings.list()).hasSize(withheld ? 1 : 0);
     }
 
+    @ParameterizedTest
+    @CsvSource({"WRITE, false", "DESCRIBE, true", "ALL, true"})
+    void denyRestrictsOnlyTheOperationsThatAnAllowImplies(AclOperation denied, boolean withheld) {
+        AclBinding read = binding("pay", "User:a", AclPermissionType.ALLOW);
+        var deny =
+                new AclBinding(read.pattern(), new AccessControlEntry("User:a", "*", denied, AclPermissionType.DENY));
+        List<Acl> added = new ArrayList<>(List.of(AclCopier.convert(read)));
+
+        AclCopier.withholdUnrestricted(added, List.of(read, deny), SecurityImage.EMPTY, findings);
+
+        assertThat(added).hasSize(withheld ? 0 : 1);
+    }
+
     @Test
     void allowIsCopiedWithOrAfterItsDeny() {
         var source = List.of(
