@@ -118,7 +118,7 @@ final class MirrorSync {
             LOG.debug("A pass of mirror {} failed", mirror.name(), e);
             var findings = new Findings();
             findings.blocking(
-                    "mirror " + mirror.name(),
+                    "topics and offsets",
                     e instanceof FlotillaException known ? known.error().message() : e.toString(),
                     "the mirror retries");
             publish(mirror, findings);
