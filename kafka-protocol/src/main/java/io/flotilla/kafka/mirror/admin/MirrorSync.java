@@ -6,6 +6,7 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.proto.v1.MirrorFinding;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -10,6 +10,9 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.MirrorOperation;
+import io.flotilla.proto.internal.v1.SyncMirrorTopics;
+import io.flotilla.proto.v1.MirrorFinding;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,8 +27,19 @@ import org.jspecify.annotations.Nullable;
 
 /** One pass over the source's topics: creates new ones, and follows partition counts and configs. */
 record TopicCopier(Task task, TargetCluster local, SourceCluster source, Mirror mirror, Findings findings) {
-    /** Returns the source's description of each topic in scope that is mirrored now. */
+    /** The controller's response to a command, which a repeat at the same metadata revision would get too. */
+    record Outcome(long revision, SyncMirrorTopics command, List<MirrorFinding> rejected) {}
+
     SortedMap<String, TopicDescription> copy(Predicate<String> scope) {
+        return copy(scope, new HashMap<>());
+    }
+
+    /**
+     * Returns the source's description of each topic in scope that is mirrored now.
+     *
+     * @param outcomes the last one of each batch of topics, by its number; kept between passes
+     */
+    SortedMap<String, TopicDescription> copy(Predicate<String> scope, Map<Integer, Outcome> outcomes) {
         Selection selection = Selection.of(mirror.settings());
         Map<String, TopicImage> known = local.topics(mirror);
         SortedMap<String, TopicDescription> found = source.topics(
@@ -41,6 +55,7 @@ record TopicCopier(Task task, TargetCluster local, SourceCluster source, Mirror 
             }
         });
         found.keySet().removeIf(this::isTaken);
+        int batch = 0;
         for (List<String> names : Iterables.partition(found.keySet(), MirrorRules.SYNCED_TOPICS_MAX)) {
             Map<String, Map<String, String>> changed = new TreeMap<>();
             source.configs(ConfigResource.Type.TOPIC, names)
@@ -51,9 +66,7 @@ record TopicCopier(Task task, TargetCluster local, SourceCluster source, Mirror 
                             changed.put(name, configs);
                         }
                     }));
-            if (!changed.isEmpty()) {
-                update(changed);
-            }
+            outcomes.compute(batch++, (number, last) -> changed.isEmpty() ? null : update(changed, last));
         }
         Map<String, TopicImage> after = local.topics(mirror);
         found.values().removeIf(topic -> !isCopyOf(after.get(topic.name()), topic));
@@ -69,7 +82,7 @@ record TopicCopier(Task task, TargetCluster local, SourceCluster source, Mirror 
                         .isPresent();
     }
 
-    /** The controller would reject the topic too, but each pass would cost an entry in its log. */
+    /** The controller would reject the topic too, but only after its configs were read. */
     private boolean isTaken(String name) {
         boolean taken = local.image()
                 .topics()
@@ -102,17 +115,26 @@ record TopicCopier(Task task, TargetCluster local, SourceCluster source, Mirror 
     }
 
     /** Reads the ids after the configs, so that the configs of a re-created topic never reach the old one's copy. */
-    private void update(Map<String, Map<String, String>> configs) {
-        var operation = MirrorOperation.newBuilder();
-        var sync = operation.getSyncBuilder();
+    private Outcome update(Map<String, Map<String, String>> configs, @Nullable Outcome last) {
+        var sync = SyncMirrorTopics.newBuilder();
         source.describe(configs.keySet()).forEach((name, original) -> {
-            var topic = sync.addTopicsBuilder().setTopicId(Ids.bytes(new TopicId(UUID.randomUUID())));
+            var topic = sync.addTopicsBuilder();
             SourceCluster.id(original).map(Ids::bytes).ifPresent(topic::setSourceTopicId);
             topic.getTopicBuilder()
                     .setName(name)
                     .setPartitions(original.partitions().size())
                     .putAllConfigs(Objects.requireNonNull(configs.get(name)));
         });
-        local.change(task, mirror, operation).getFindingsList().forEach(findings::add);
+        long revision = local.image().revision();
+        SyncMirrorTopics command = sync.build();
+        sync.getTopicsBuilderList().forEach(topic -> topic.setTopicId(Ids.bytes(new TopicId(UUID.randomUUID()))));
+        List<MirrorFinding> rejected = last != null
+                        && last.revision() == revision
+                        && last.command().equals(command)
+                ? last.rejected()
+                : local.change(task, mirror, MirrorOperation.newBuilder().setSync(sync))
+                        .getFindingsList();
+        rejected.forEach(findings::add);
+        return new Outcome(revision, command, rejected);
     }
 }
