@@ -19,7 +19,6 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
@@ -30,7 +29,6 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
-import org.jspecify.annotations.Nullable;
 
 /** One CheckMirror request: lists what in the source would not work here. Changes neither cluster. Blocks. */
 record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.Settings settings, Findings findings) {
@@ -66,13 +64,7 @@ record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.
             checkTransactions(online, ends);
             checkRetention(ends.keySet());
         });
-        var cluster = source.admin().describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true));
-        if (source.get(cluster.authorizedOperations().thenApply(allowed -> denies(allowed, AclOperation.DESCRIBE)))) {
-            findings.note(
-                    "the source's groups",
-                    "the mirror's user may not see all of them",
-                    "allow it DESCRIBE on the cluster");
-        }
+        source.checkListsAllGroups(settings, findings);
         Iterables.partition(groups, RESOURCES_PER_CALL).forEach(some -> checkGroups(some, topics.keySet(), allTopics));
         return CheckMirrorResponse.newBuilder()
                 .setSourceClusterId(source.clusterId())
@@ -96,7 +88,8 @@ record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.
 
     private void checkTopic(TopicDescription topic) {
         String resource = "topic " + topic.name();
-        if (denies(topic.authorizedOperations(), AclOperation.READ)) {
+        if (topic.authorizedOperations() != null
+                && !topic.authorizedOperations().contains(AclOperation.READ)) {
             findings.blocking(resource, "the mirror's user may not read it", "allow it READ in the source");
         }
         if (!isOnline(topic)) {
@@ -218,10 +211,5 @@ record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.
         return topic.partitions().stream()
                 .allMatch(partition ->
                         partition.leader() != null && !partition.leader().isEmpty());
-    }
-
-    /** @param allowed null if the source does not report the authorized operations */
-    private static boolean denies(@Nullable Set<AclOperation> allowed, AclOperation operation) {
-        return allowed != null && !allowed.contains(operation);
     }
 }

@@ -137,6 +137,7 @@ final class Promotion {
     /** @param active receives what only the source's clients or an operator can resolve */
     private Map<String, Long> attempt(TopicCopier pass, Findings active) {
         Map<String, TopicDescription> originals = pass.copy(scope);
+        pass.source().checkListsAllGroups(mirror.settings(), findings);
         findings.list().forEach(active::add);
         Map<TopicPartition, Long> ends = sourceEnds(pass.source(), originals.values(), active);
         long quietUntilMs = task.nowMs() + QUIET_MS;

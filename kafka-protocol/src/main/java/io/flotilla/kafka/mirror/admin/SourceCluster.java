@@ -34,6 +34,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
@@ -124,6 +125,25 @@ public final class SourceCluster implements AutoCloseable {
         return get(admin.listGroups().all()).stream()
                 .filter(group -> wanted.test(group.groupId()))
                 .toList();
+    }
+
+    /** Without DESCRIBE on the cluster, ListGroups silently omits the groups that the user may not describe. */
+    void checkListsAllGroups(Mirror.Settings settings, Findings findings) {
+        if (settings.groups().isEmpty()) {
+            return;
+        }
+        var allowed = get(admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true))
+                .authorizedOperations()
+                .thenApply(Optional::ofNullable));
+        String problem = "the mirror's user may not see all of them";
+        if (allowed.isEmpty()) { // Kafka before 2.3
+            findings.note("the source's groups", problem, "check that it has DESCRIBE on the cluster");
+        } else if (!allowed.get().contains(AclOperation.DESCRIBE)) {
+            findings.blocking(
+                    "the source's groups",
+                    problem,
+                    "allow it DESCRIBE on the cluster, or compare the offsets yourself and then run --alter --groups=");
+        }
     }
 
     public Collection<AclBinding> acls() {
