@@ -204,7 +204,7 @@ final class Promotion {
         });
     }
 
-    private PromoteMirrorResponse promote(Map<String, Long> sums) {
+    private PromoteMirrorResponse.Builder promote(Map<String, Long> sums) {
         if (topics().isEmpty() && !pattern.isEmpty()) {
             throw refused("no topic of mirror '" + mirror.name() + "' matches '" + Ascii.truncate(pattern, 300, "...")
                     + "'; a pattern must match whole names");
@@ -232,13 +232,15 @@ final class Promotion {
         return PromoteMirrorResponse.newBuilder()
                 .addAllTopics(topics().values().stream()
                         .map(topic -> applied.topic(topic, false))
-                        .toList())
-                .addAllFindings(findings.list())
-                .build();
+                        .toList());
     }
 
-    /** Compares the source with the sums in the metadata, so that a repeated request fails as the first one did. */
-    private void verify(SourceCluster source) {
+    /**
+     * Compares the source with the sums in the metadata, so that a repeated request fails as the first one did.
+     *
+     * @param promotedNow unless it is empty, the growth of other topics is only a warning
+     */
+    private void verify(SourceCluster source, Set<String> promotedNow) {
         Map<String, TopicImage> topics = Maps.filterValues(topics(), topic -> promotedSum(topic) >= 0);
         var grown = new Findings();
         try {
@@ -253,11 +255,12 @@ final class Promotion {
             originals.removeIf(original -> !TopicCopier.isCopyOf(topics.get(original.name()), original));
             sums(source.ends(originals, IsolationLevel.READ_UNCOMMITTED)).forEach((name, sum) -> {
                 long added = sum - promotedSum(Objects.requireNonNull(topics.get(name)));
-                if (added > 0) {
-                    grown.blocking(
-                            "topic " + name,
-                            added + " offsets are only in the source",
-                            "stop its producers, and send those records again");
+                String problem = added + " offsets were written to the source after its promotion";
+                String remedy = "unless they were copied back from here, stop its producers, and send them again";
+                if (added > 0 && (promotedNow.isEmpty() || promotedNow.contains(name))) {
+                    grown.blocking("topic " + name, problem, remedy);
+                } else if (added > 0) {
+                    findings.note("topic " + name, problem, remedy);
                 }
             });
         } catch (FlotillaException e) {
