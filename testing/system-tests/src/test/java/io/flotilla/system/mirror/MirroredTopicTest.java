@@ -29,6 +29,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,10 +45,16 @@ class MirroredTopicTest {
     @RegisterExtension
     static final InProcessCluster TARGET = InProcessCluster.ofNodes(1, Map.of("http.api.enable", "true"));
 
+    /** The fixture's own client times out after 5 s. */
+    @AutoClose
+    private final io.flotilla.client.Admin operator = new io.flotilla.client.Admin(TARGET.config(Map.of()));
+
     @Test
     void everyWriteIsRejectedWithTheRemedy() throws Exception {
         String remedy = "flotilla mirror --promote --name jobs";
-        SOURCE.admin().queues().createQueue("jobs", 1, 1, Map.of());
+        try (var admin = new io.flotilla.client.Admin(SOURCE.config(Map.of()))) {
+            admin.queues().createQueue("jobs", 1, 1, Map.of());
+        }
         mirror("jobs");
         TARGET.awaitLeader("jobs.dlq", 0);
         var transact = TransactRequest.newBuilder().setTransactionalId("t").setSequence(0);
@@ -78,10 +85,9 @@ class MirroredTopicTest {
         var response = HttpClient.newHttpClient().send(post.build(), HttpResponse.BodyHandlers.ofString());
         assertThat(response.statusCode()).isBetween(400, 428);
         assertThat(response.body()).contains(remedy);
-        assertThatThrownBy(() -> TARGET.admin().queues().purgeQueue("jobs")).hasMessageContaining(remedy);
-        assertThatThrownBy(() -> TARGET.admin().queues().purgeDeadLetters("jobs"))
-                .hasMessageContaining(remedy);
-        assertThatThrownBy(() -> TARGET.admin().queues().redriveQueue("jobs")).hasMessageContaining(remedy);
+        assertThatThrownBy(() -> operator.queues().purgeQueue("jobs")).hasMessageContaining(remedy);
+        assertThatThrownBy(() -> operator.queues().purgeDeadLetters("jobs")).hasMessageContaining(remedy);
+        assertThatThrownBy(() -> operator.queues().redriveQueue("jobs")).hasMessageContaining(remedy);
     }
 
     @Test
@@ -110,7 +116,7 @@ class MirroredTopicTest {
                     .hasCauseInstanceOf(PolicyViolationException.class);
             transactional.abortTransaction();
 
-            TARGET.admin().mirrors().promoteMirror("orders", "", true);
+            operator.mirrors().promoteMirror("orders", "", true);
 
             assertThat(send(idempotent, "orders")).isEqualTo(4);
             assertThat(sendInTransaction(transactional)).isEqualTo(5);
@@ -119,9 +125,8 @@ class MirroredTopicTest {
         assertThat(read(0, 7)).containsExactly(2L, 4L, 5L);
     }
 
-    private static void mirror(String name) {
-        TARGET.admin()
-                .mirrors()
+    private void mirror(String name) {
+        operator.mirrors()
                 .createMirror(
                         name,
                         MirrorSettings.newBuilder()
