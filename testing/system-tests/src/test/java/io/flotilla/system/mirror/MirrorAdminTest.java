@@ -4,8 +4,11 @@ import static com.google.common.util.concurrent.Futures.getUnchecked;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.client.MirrorAdmin;
 import io.flotilla.client.NewTopic;
+import io.flotilla.kafka.mirror.source.Credentials;
+import io.flotilla.kafka.mirror.source.NetworkSources;
 import io.flotilla.proto.v1.MirrorDescription;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.MirrorState;
@@ -21,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -88,11 +92,13 @@ class MirrorAdminTest {
     private final MirrorAdmin mirrors = operator.mirrors();
 
     @AfterEach
-    void deleteMirrors() {
-        source.close(Duration.ZERO);
-        target.close(Duration.ZERO);
+    void deleteMirrorsAndAcls() {
         mirrors.describeMirrors("", List.of()).forEach(mirror -> mirrors.deleteMirror(mirror.getName(), true));
         operator.close();
+        for (Admin admin : List.of(source, target)) {
+            getUnchecked(admin.deleteAcls(List.of(AclBindingFilter.ANY)).all());
+            admin.close(Duration.ZERO);
+        }
     }
 
     @Test
@@ -150,6 +156,20 @@ class MirrorAdminTest {
         assertThat(describe("move").getState()).isEqualTo(MirrorState.MIRROR_STATE_PROMOTED);
         send(SOURCE, "move", 2);
         assertRefused("move", "", "promoted and writable, but the source has grown since: topic move: 2 offsets");
+    }
+
+    @Test
+    void growthOfATopicThatWasPromotedEarlierOnlyWarns() {
+        fill("back", 0);
+        fill("back-last", 0);
+        create("back");
+        mirrors.promoteMirror("back", "back", false);
+        send(SOURCE, "back", 1);
+
+        assertThat(mirrors.promoteMirror("back", "", false).getFindingsList())
+                .filteredOn(finding -> finding.getRemedy().contains("copied back"))
+                .extracting(finding -> finding.getResource() + " " + finding.getBlocking())
+                .containsExactly("topic back false");
     }
 
     @Test
@@ -213,6 +233,12 @@ class MirrorAdminTest {
                     .hasMessageContaining("copies cluster");
             lost.stop(1);
             assertRefused("lost", "", lost.address(1), "--force");
+            mirrors.alterMirror(
+                    "lost", MirrorSettings.newBuilder().setGroups("").build()); // starts a pass
+            Await.until(
+                    "the failure is logged",
+                    TIMEOUT,
+                    () -> TARGET.log().toString().contains("Mirror lost cannot copy topics and offsets: source"));
             assertThatThrownBy(() -> mirrors.createMirror(
                             "dead",
                             settings("dead")
@@ -329,6 +355,46 @@ class MirrorAdminTest {
         assertThat(mirrors.promoteMirror("secret", "", false).getFindingsList())
                 .anyMatch(finding -> finding.getResource().contains("kafka-cluster"));
         Await.until("one is revoked", TIMEOUT, () -> acls().equals(Set.of(own, kept, deny)));
+    }
+
+    @Test
+    void laterDenyThatIsNotCopiedSuspendsItsAllow() {
+        fill("narrow", 0);
+        TARGET.createTopic(new NewTopic("payroll", 1, 1));
+        AclBinding allow = acl(ResourceType.TOPIC, "*", "intern");
+        AclBinding other = acl(ResourceType.TOPIC, "*", "staff");
+        var deny = new AclBinding(
+                new ResourcePattern(ResourceType.TOPIC, "payroll", PatternType.LITERAL),
+                new AccessControlEntry("User:intern", "*", AclOperation.READ, AclPermissionType.DENY));
+        getUnchecked(source.createAcls(List.of(allow, other)).all());
+        mirrors.createMirror("narrow", settings("narrow").setCopyAcls(true).build());
+        Await.until("they are copied", TIMEOUT, () -> acls().equals(Set.of(allow, other)));
+
+        getUnchecked(source.createAcls(List.of(deny)).all());
+        Await.until("one is deleted", TIMEOUT, () -> acls().equals(Set.of(other)));
+
+        getUnchecked(target.createAcls(List.of(deny)).all());
+        Await.until("it is copied again", TIMEOUT, () -> acls().equals(Set.of(allow, other, deny)));
+    }
+
+    @Test
+    void adminResponsesWaitForMemoryAndReleaseIt() {
+        var memory = new MemoryPool(1, bytes -> {});
+        var sources = new NetworkSources(servers -> new Credentials("none", Map.of()), Runnable::run);
+        try (Admin admin = sources.admin(TARGET.address(1), memory)) {
+            MemoryPool.Lease all = memory.acquire(1, () -> {});
+            Await.until("the pool is full", TIMEOUT, all::isGranted);
+            var refused = new AtomicBoolean();
+            Await.until("no lease waits", TIMEOUT, () -> !memory.watchContention(() -> refused.set(true)));
+
+            var dirs = admin.describeLogDirs(List.of(1, 2)).allDescriptions();
+            Await.until("a response is refused", TIMEOUT, refused::get);
+            assertThat(dirs.isDone()).isFalse();
+
+            all.release();
+            assertThat(getUnchecked(dirs)).containsOnlyKeys(1, 2);
+        }
+        assertThat(memory.freeBytes()).isEqualTo(1);
     }
 
     @Test

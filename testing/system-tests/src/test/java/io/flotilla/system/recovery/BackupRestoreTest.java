@@ -6,11 +6,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.client.Admin;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.ElectionKind;
 import io.flotilla.client.Kv;
 import io.flotilla.client.KvLease;
+import io.flotilla.client.MirrorAdmin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.Producer;
@@ -19,6 +21,7 @@ import io.flotilla.client.QuorumAdmin;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.security.ScramUser;
 import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubQueue;
@@ -234,6 +237,33 @@ class BackupRestoreTest {
         tool.configure(1, false, Map.of("cluster.id", "moved"));
         tool.configure(
                 2, false, Map.of("cluster.id", "moved", "log.dirs", cluster.data(2) + "-a," + cluster.data(2) + "-b"));
+    }
+
+    @Test
+    void restoredMirrorContinuesFromTheBackup() throws Exception {
+        InProcessCluster source = open(InProcessCluster.ofNodes(1)).start();
+        source.createTopic(new NewTopic("copied", 1, 1));
+        Producer producer = open(new Producer(source.config(Map.of())));
+        send(producer, "copied", "first");
+        start(1);
+        MirrorAdmin mirrors = open(new Admin(cluster.config(Map.of()))).mirrors();
+        mirrors.createMirror(
+                "old",
+                MirrorSettings.newBuilder()
+                        .setSourceBootstrapServers(source.address(1))
+                        .build());
+        cluster.awaitLeader("copied", 0);
+        poll(reader("copied"), 1);
+        backUpAndRestart();
+        send(producer, "copied", "second");
+        poll(reader("copied"), 2);
+
+        restoreCluster(1);
+
+        assertThat(poll(reader("copied"), 2)).containsExactly("first", "second");
+        mirrors.promoteMirror("old", "", false);
+        send(producer(Map.of()), "copied", "local");
+        assertThat(poll(reader("copied"), 3)).containsExactly("first", "second", "local");
     }
 
     private void start(int nodes) {
