@@ -6,8 +6,11 @@ import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.Durability;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -76,9 +79,22 @@ final class BrokerLinks {
         public void broken(FlotillaError error) {
             stream = null;
             pauseNanos = backoff.nextNanos(error);
+            if (error.code() == ErrorCode.MESSAGE_TOO_LARGE) {
+                rejectLargest(error);
+            }
             List<InFlightBatch> lost = new ArrayList<>(flights.values());
             flights.clear();
             lost.forEach(flight -> listener.broken(flight, error));
+        }
+
+        /** A broker ends the stream at a request that is too large to read, so each retry would end it again. */
+        private void rejectLargest(FlotillaError error) {
+            flights.values().stream()
+                    .filter(flight -> flight.batch().entry().remaining() > BatchLayout.BASE_ENTRY_BYTES)
+                    .max(Comparator.comparingInt(
+                            flight -> flight.batch().entry().remaining()))
+                    .ifPresent(flight -> onResponse(
+                            new ProduceResult(flight.correlationId(), -1, -1, -1, Durability.SYNCED, false, error)));
         }
 
         @Nullable
