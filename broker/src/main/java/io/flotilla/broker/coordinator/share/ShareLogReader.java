@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.share;
 
 import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.broker.coordinator.share.core.Acquisition;
 import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
@@ -20,6 +21,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.RecordDelay;
@@ -37,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -160,12 +163,16 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     /** Scans up to {@code limit} records, at least 1, from an offset below the readable end. */
     public Scan scan(long from, int limit, ShareGroupConfig config) {
+        return withBatches(from, SCAN_BYTES, batches -> scan(batches, from, limit, config));
+    }
+
+    private static Scan scan(List<Batch> batches, long from, int limit, ShareGroupConfig config) {
         List<ScannedRecord> records = new ArrayList<>();
         long end = from;
         long hidden = 0;
         int leaderEpoch = 0;
         long uncompressedBytes = 0;
-        for (Batch next : batches(from, SCAN_BYTES)) {
+        for (Batch next : batches) {
             BatchView batch = next.view();
             leaderEpoch = batch.leaderEpoch();
             if (next.visible()) {
@@ -194,18 +201,23 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         while (from != null) {
             Long following = offsets.higher(from);
             int bytesMax = following != null && following - from < DENSE_OFFSETS ? SCAN_BYTES : 1;
-            for (Batch batch : batches(from, bytesMax)) {
-                long end = batch.view().nextOffset();
-                if (from != null && from < end && batch.visible()) {
-                    List<ScannedRecord> scanned = new ArrayList<>();
-                    int limit = (int) (Objects.requireNonNull(offsets.lower(end)) - from + 1);
-                    scanBatch(batch.view(), from, limit, config, scanned);
-                    scanned.stream()
-                            .filter(record -> offsets.contains(record.offset()))
-                            .forEach(records::add);
+            long start = from;
+            from = offsets.ceiling(withBatches(start, bytesMax, batches -> {
+                long end = start;
+                for (Batch batch : batches) {
+                    Long first = offsets.ceiling(end);
+                    end = batch.view().nextOffset();
+                    if (first != null && first < end && batch.visible()) {
+                        List<ScannedRecord> scanned = new ArrayList<>();
+                        int limit = (int) (Objects.requireNonNull(offsets.lower(end)) - first + 1);
+                        scanBatch(batch.view(), first, limit, config, scanned);
+                        scanned.stream()
+                                .filter(record -> offsets.contains(record.offset()))
+                                .forEach(records::add);
+                    }
                 }
-                from = offsets.ceiling(end);
-            }
+                return end;
+            }));
         }
         return records;
     }
@@ -254,13 +266,16 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         while (collector.wanted() != Long.MAX_VALUE) {
             long sliceBytes =
                     Math.min(SLICE_BYTES_MAX, (long) collector.consecutive() * (expectedBytes + BATCH_OVERHEAD_BYTES));
-            for (Batch next : batches(collector.wanted(), (int) sliceBytes)) {
-                BatchView batch = next.view();
-                if (next.visible() && collector.wanted() < batch.nextOffset()) {
-                    DecompressionLimit.run(batch, () -> collector.addAll(RecordReader.of(batch)));
+            withBatches(collector.wanted(), (int) sliceBytes, batches -> {
+                for (Batch next : batches) {
+                    BatchView batch = next.view();
+                    if (next.visible() && collector.wanted() < batch.nextOffset()) {
+                        DecompressionLimit.run(batch, () -> collector.addAll(RecordReader.of(batch)));
+                    }
+                    collector.skipTo(batch.nextOffset());
                 }
-                collector.skipTo(batch.nextOffset());
-            }
+                return collector;
+            });
         }
         return collector.read;
     }
@@ -335,7 +350,11 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     private static void copy(@Nullable ByteBuffer bytes, Consumer<ByteString> field) {
         if (bytes != null) {
-            field.accept(ByteString.copyFrom(bytes));
+            // A very large field keeps its batch, as a small heap has no room for both.
+            field.accept(
+                    bytes.remaining() > BatchLayout.BASE_ENTRY_BYTES
+                            ? UnsafeByteOperations.unsafeWrap(bytes)
+                            : ByteString.copyFrom(bytes));
         }
     }
 
@@ -353,33 +372,34 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     /** @param visible whether it has records that the group may receive */
     private record Batch(BatchView view, boolean visible) {}
 
-    /** Verified batches, starting with the one that contains the offset. */
-    private List<Batch> batches(long from, int bytesMax) {
+    /** Runs work on verified batches, starting with the one that contains the offset. */
+    private <T> T withBatches(long from, int bytesMax, Function<List<Batch>, T> work) {
         try (LogSlice slice = slice(from, bytesMax, readableEnd())) {
             if (slice.isEmpty()) {
                 throw unreadable("offset " + from + " is out of range");
             }
-            ByteBuffer bytes = slice.copy();
-            List<Batch> batches = new ArrayList<>();
-            long offset = slice.baseOffset();
-            for (int position = 0; position < bytes.limit(); ) {
-                BatchDefect defect = BatchCheck.stored(bytes, position, bytes.limit());
-                if (defect != null || BatchView.at(bytes, position).baseOffset() != offset) {
-                    throw slice.corrupt(
-                            offset,
-                            position,
-                            defect == null ? "expected a batch at offset " + offset : defect.message());
-                }
-                BatchView batch = BatchView.at(bytes, position);
-                batches.add(new Batch(
-                        batch,
-                        batch.recordCount() > 0
-                                && !batch.isControl()
-                                && !slice.aborted().contains(batch)));
-                offset = batch.nextOffset();
-                position = batch.end();
-            }
-            return batches;
+            return slice.withCopy(bytes -> work.apply(verified(slice, bytes)));
         }
+    }
+
+    private static List<Batch> verified(LogSlice slice, ByteBuffer bytes) {
+        List<Batch> batches = new ArrayList<>();
+        long offset = slice.baseOffset();
+        for (int position = 0; position < bytes.limit(); ) {
+            BatchDefect defect = BatchCheck.stored(bytes, position, bytes.limit());
+            if (defect != null || BatchView.at(bytes, position).baseOffset() != offset) {
+                throw slice.corrupt(
+                        offset, position, defect == null ? "expected a batch at offset " + offset : defect.message());
+            }
+            BatchView batch = BatchView.at(bytes, position);
+            batches.add(new Batch(
+                    batch,
+                    batch.recordCount() > 0
+                            && !batch.isControl()
+                            && !slice.aborted().contains(batch)));
+            offset = batch.nextOffset();
+            position = batch.end();
+        }
+        return batches;
     }
 }

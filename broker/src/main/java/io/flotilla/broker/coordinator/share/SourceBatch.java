@@ -2,7 +2,9 @@ package io.flotilla.broker.coordinator.share;
 
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,7 +22,9 @@ record SourceBatch(String id, long appendMs) {
         var left = new TreeSet<>(offsets);
         while (!left.isEmpty()) {
             try (LogSlice slice = reader.slice(left.first(), 1, reader.readableEnd())) {
-                BatchView batch = BatchView.at(slice.copy(), 0);
+                var header = ByteBuffer.allocate(Math.min(slice.length(), BatchLayout.MAX_PREFIX_BYTES));
+                slice.read(0, header);
+                BatchView batch = BatchView.at(header.flip(), 0);
                 var source = new SourceBatch(
                         topic + ":" + batch.leaderEpoch() + ":" + batch.appendTimeMs(), batch.appendTimeMs());
                 do {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.replication.verification;
 
+import com.google.common.collect.Iterables;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.share.RetentionPoller;
@@ -27,7 +28,6 @@ import io.flotilla.proto.internal.v1.FinishedShareOffsets;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Iterator;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -87,19 +87,19 @@ public final class ReplicaDigester {
 
     /** Visits batches until the visitor returns false or the range ends; returns the offset reached. */
     private static long forEach(DigestRange range, Predicate<BatchView> visitor) {
-        long next = range.startOffset();
+        long[] next = {range.startOffset()};
         boolean more = true;
-        while (more && next < range.endOffset()) {
-            for (Iterator<BatchView> batches = BatchRegion.of(read(range, next)).iterator();
-                    more && batches.hasNext(); ) {
-                BatchView batch = batches.next();
-                next = batch.nextOffset();
-                more = range.compacted()
-                        ? DecompressionLimit.run(batch, () -> visitor.test(batch))
-                        : visitor.test(batch);
+        while (more && next[0] < range.endOffset()) {
+            try (LogSlice slice = read(range, next[0])) {
+                more = slice.withCopy(bytes -> Iterables.all(checked(range, next[0], bytes), batch -> {
+                    next[0] = batch.nextOffset();
+                    return range.compacted()
+                            ? DecompressionLimit.run(batch, () -> visitor.test(batch))
+                            : visitor.test(batch);
+                }));
             }
         }
-        return Math.min(next, range.endOffset());
+        return Math.min(next[0], range.endOffset());
     }
 
     /** A running digest. */
@@ -226,26 +226,27 @@ public final class ReplicaDigester {
         }
     }
 
-    private static ByteBuffer read(DigestRange range, long offset) {
-        ByteBuffer region = read(range, offset, READ_BYTES, range.endOffset());
-        // Also digest a batch that spans the range's end: replicas with other batch boundaries must not match.
-        ByteBuffer batches = region.hasRemaining() ? region : read(range, offset, 1, Long.MAX_VALUE);
+    private static BatchRegion checked(DigestRange range, long offset, ByteBuffer batches) {
         BatchDefect defect = BatchCheck.storedRegion(batches);
         if (defect != null || !batches.hasRemaining()) {
             String found = defect == null ? "nothing" : defect.message();
             range.log().reportCorruption(new LogCorruption(offset, found));
             throw refused("expected offset " + offset + ", but the replica has " + found);
         }
-        return batches;
+        return BatchRegion.of(batches);
     }
 
-    private static ByteBuffer read(DigestRange range, long offset, int bytesMax, long upperOffset) {
-        try (LogSlice slice = range.log().read(offset, bytesMax, upperOffset)) {
-            if (slice == null) {
-                throw refused("offset " + offset + " is no longer in the log");
-            }
-            return slice.copy();
+    private static LogSlice read(DigestRange range, long offset) {
+        LogSlice slice = range.log().read(offset, READ_BYTES, range.endOffset());
+        if (slice != null && slice.isEmpty()) {
+            // Also digest a batch that spans the range's end: replicas with other batch boundaries must not match.
+            slice.close();
+            slice = range.log().read(offset, 1, Long.MAX_VALUE);
         }
+        if (slice == null) {
+            throw refused("offset " + offset + " is no longer in the log");
+        }
+        return slice;
     }
 
     private static FlotillaException refused(String message) {

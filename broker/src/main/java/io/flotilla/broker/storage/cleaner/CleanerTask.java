@@ -53,6 +53,8 @@ final class CleanerTask {
 
     private long bytesBefore;
     private long bytesAfter;
+    /** Written since the last wait for the throttle, which must not happen while a large batch is held. */
+    private int unthrottledBytes;
 
     /** Null unless aborted. */
     private CleanerStats.@Nullable Outcome abortReason;
@@ -360,13 +362,15 @@ final class CleanerTask {
         file.add(batch, entry);
         long added = file.sizeBytes() - before;
         space.onAppended(added);
-        return acquire((int) added);
+        unthrottledBytes += (int) added;
+        return true;
     }
 
     private boolean acquire(int bytes) {
-        if (!throttler.acquire(bytes)) {
+        if (!throttler.acquire(bytes + unthrottledBytes)) {
             abortReason = CleanerStats.Outcome.STOPPED;
         }
+        unthrottledBytes = 0;
         return abortReason == null;
     }
 
@@ -376,15 +380,15 @@ final class CleanerTask {
         try {
             aborted = claim.view().abortedIn(segment.baseOffset(), segment.nextOffset());
             boolean[] declined = {false};
-            var defect = scan.runWhile(batch -> {
-                declined[0] = !acquire(batch.sizeBytes()) || !visitor.test(batch);
+            var defect = scan.runWhile(this::acquire, batch -> {
+                declined[0] = !visitor.test(batch);
                 return !declined[0];
             });
             if (defect != null) {
                 abortAsCorrupt(new LogCorruption(
                         scan.nextOffset(), segment.path() + " at byte " + scan.position() + ": " + defect));
             }
-            return defect == null && !declined[0];
+            return defect == null && !declined[0] && abortReason == null && acquire(0);
         } catch (DiskException e) {
             if (e.kind() != DiskException.Kind.IO) {
                 throw e;

@@ -47,13 +47,14 @@ public record StoredBatchCheck(
                                 offset,
                                 slice.location() + ": where offset " + offset + " was, " + follows + " is found"));
             }
-            var region = slice.copy();
-            long next = validEnd(region, slice.baseOffset()); // the slice's own end comes from unchecked headers
-            var defect = BatchCheck.storedRegion(region);
-            return new StoredBatchCheck(
-                    next,
-                    region.remaining(),
-                    defect == null ? null : new LogCorruption(next, slice.location() + ": " + defect.message()));
+            return slice.withCopy(region -> {
+                long next = validEnd(region, slice.baseOffset()); // the slice's own end comes from unchecked headers
+                var defect = BatchCheck.storedRegion(region);
+                return new StoredBatchCheck(
+                        next,
+                        region.remaining(),
+                        defect == null ? null : new LogCorruption(next, slice.location() + ": " + defect.message()));
+            });
         } catch (LogTruncatedException e) {
             return new StoredBatchCheck(offset, 0, null);
         } catch (CorruptLogException e) {

@@ -4,6 +4,7 @@ import io.flotilla.broker.storage.disk.PinnedChannel;
 import io.flotilla.model.disk.DiskException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -239,6 +240,11 @@ public final class LogSlice implements AutoCloseable {
         var bytes = ByteBuffer.allocate(length);
         read(0, bytes);
         return bytes.flip();
+    }
+
+    /** Runs work on a {@link #copy}. Waits as {@link DecompressionLimit#runOnStored} does. */
+    public <T> T withCopy(Function<ByteBuffer, T> work) {
+        return DecompressionLimit.runOnStored(length, () -> work.apply(copy()));
     }
 
     @Override

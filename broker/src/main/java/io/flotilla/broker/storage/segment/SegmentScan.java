@@ -6,10 +6,9 @@ import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
-import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +28,7 @@ public final class SegmentScan {
     private long position;
     private long nextOffset;
     private int epoch;
+    private @Nullable BatchDefect defect;
 
     /** Starts at a position where the batch with {@code nextOffset} is expected, after batches of {@code epoch}. */
     public SegmentScan(DiskFile file, long position, long nextOffset, int epoch) {
@@ -44,59 +44,52 @@ public final class SegmentScan {
 
     /**
      * Visits valid batches and returns the first defect, or null at the end of the file. Concurrent scans take turns
-     * with batches above 16 MiB, so that a broker with a small heap can recover them.
+     * with batches above 16 MiB, so that a broker with a small heap can read them.
      */
     public @Nullable BatchDefect run(Consumer<BatchView> visitor) {
-        Predicate<BatchView> visitOne = batch -> {
+        return runWhile(bytes -> true, batch -> {
             visitor.accept(batch);
-            return false;
-        };
-        Supplier<Optional<BatchDefect>> step = () -> {
-            var defect = Optional.ofNullable(runWhile(visitOne));
-            if (chunk.capacity() > BatchLayout.BASE_ENTRY_BYTES) {
-                chunk = ByteBuffer.allocate(CHUNK_BYTES).limit(0);
+            return true;
+        });
+    }
+
+    /**
+     * As {@link #run}, but stops when either predicate returns false.
+     *
+     * @param beforeRead receives the size of the next batch. Unlike the visitor, it can wait without delaying others
+     */
+    public @Nullable BatchDefect runWhile(IntPredicate beforeRead, Predicate<BatchView> visitor) {
+        boolean more = true;
+        while (more && position < fileBytes) {
+            load(Math.min(BatchLayout.MAX_PREFIX_BYTES, fileBytes - position));
+            defect = BatchCheck.prefix(chunk, at(), chunk.limit(), fileBytes - position);
+            if (defect != null) {
+                break;
             }
-            return defect;
-        };
-        BatchDefect defect = null;
-        while (defect == null && position < fileBytes) {
-            defect = checkPrefix();
-            if (defect == null) {
-                defect = DecompressionLimit.runOnStored(
-                                BatchView.at(chunk, at()).sizeBytes(), step)
-                        .orElse(null);
-            }
+            int bytes = BatchView.at(chunk, at()).sizeBytes();
+            more = beforeRead.test(bytes) && DecompressionLimit.runOnStored(bytes, () -> visit(bytes, visitor));
         }
         return defect;
     }
 
-    /** As {@link #run}, but never waits, and stops when the visitor returns false. */
-    public @Nullable BatchDefect runWhile(Predicate<BatchView> visitor) {
-        boolean more = true;
-        while (more && position < fileBytes) {
-            var defect = checkPrefix();
-            if (defect == null) {
-                load(BatchView.at(chunk, at()).sizeBytes());
-                defect = BatchCheck.stored(chunk, at(), chunk.limit());
-            }
-            var batch = defect == null ? BatchView.at(chunk, at()) : null;
-            if (batch != null) {
-                defect = misplaced(batch);
-            }
-            if (batch == null || defect != null) {
-                return defect;
-            }
-            more = visitor.test(batch);
-            position += batch.sizeBytes();
-            nextOffset = batch.nextOffset();
-            epoch = batch.leaderEpoch();
+    private boolean visit(int bytes, Predicate<BatchView> visitor) {
+        load(bytes);
+        defect = BatchCheck.stored(chunk, at(), chunk.limit());
+        var batch = defect == null ? BatchView.at(chunk, at()) : null;
+        if (bytes > BatchLayout.BASE_ENTRY_BYTES) { // the next scan's turn needs the memory
+            chunk = ByteBuffer.allocate(CHUNK_BYTES).limit(0);
         }
-        return null;
-    }
-
-    private @Nullable BatchDefect checkPrefix() {
-        load(Math.min(BatchLayout.MAX_PREFIX_BYTES, fileBytes - position));
-        return BatchCheck.prefix(chunk, at(), chunk.limit(), fileBytes - position);
+        if (batch != null) {
+            defect = misplaced(batch);
+        }
+        if (batch == null || defect != null) {
+            return false;
+        }
+        boolean more = visitor.test(batch);
+        position += bytes;
+        nextOffset = batch.nextOffset();
+        epoch = batch.leaderEpoch();
+        return more;
     }
 
     private @Nullable BatchDefect misplaced(BatchView batch) {
