@@ -127,12 +127,25 @@ final class ClientNetwork implements AutoCloseable {
         });
         return new ConnectionQuotas.Limits(
                 dynamic.apply(BrokerConfigKey.MAX_CONNECTIONS)
-                        .map(Integer::valueOf)
+                        .map(value -> capped(Integer.parseInt(value)))
                         .orElseGet(config::effectiveConnectionsMax),
                 dynamic.apply(BrokerConfigKey.MAX_CONNECTIONS_PER_IP)
                         .map(Integer::valueOf)
                         .orElse(config.connectionsPerIpMax()),
                 overrides);
+    }
+
+    /** A dynamic limit may be set for all brokers, whatever their size, so only server.properties can overcommit. */
+    private int capped(int connectionsMax) {
+        int cap = Math.max(config.connectionsMax(), config.fittingConnections());
+        if (connectionsMax > cap) {
+            LOG.warn(
+                    "The dynamic max.connections={} is capped at {}; raise ulimit -n and FLOTILLA_HEAP, or set it in"
+                            + " server.properties",
+                    connectionsMax,
+                    cap);
+        }
+        return Math.min(connectionsMax, cap);
     }
 
     /** Rejects a memory budget that is too large for this JVM. */

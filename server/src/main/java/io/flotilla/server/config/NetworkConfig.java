@@ -55,9 +55,11 @@ public record NetworkConfig(
     }
 
     public int effectiveConnectionsMax() {
-        if (connectionsMax > 0) {
-            return connectionsMax;
-        }
+        return connectionsMax > 0 ? connectionsMax : fittingConnections();
+    }
+
+    /** How many connections the descriptor limit and the memory allow. */
+    public int fittingConnections() {
         return (int) Math.min(
                 FileDescriptors.limit() / 4,
                 Math.min(
