@@ -52,7 +52,6 @@ public enum BrokerConfigKey {
     AUTO_BALANCE_BROKER_TIMEOUT_MS(
             "auto.balance.broker.timeout.ms", "1800000", Scope.ALL, ValidValues.ints(1_000, Integer.MAX_VALUE)),
     AUTO_BALANCE_MAX_MOVES("auto.balance.max.moves", "20", Scope.ALL, ValidValues.ints(1, 1_000)),
-    // The following keys override the server key of the same name, which has their default.
     LOG_SEGMENT_BYTES("log.segment.bytes", TopicConfigKey.SEGMENT_BYTES),
     LOG_ROLL_MS("log.roll.ms", TopicConfigKey.SEGMENT_MS),
     LOG_RETENTION_MS("log.retention.ms", TopicConfigKey.RETENTION_MS),
@@ -98,7 +97,9 @@ public enum BrokerConfigKey {
         ALL,
         /** As ALL, but only partition leaders read it, so from feature level 15 a broker can have its own value. */
         LEADER,
-        ANY
+        ANY,
+        /** As ANY, and overrides the server key of the same name, which has its default. */
+        SERVER
     }
 
     private final String key;
@@ -112,11 +113,11 @@ public enum BrokerConfigKey {
     }
 
     BrokerConfigKey(String key, TopicConfigKey topicKey) {
-        this(key, topicKey.defaultValue(), Scope.ANY, topicKey.validValues(), topicKey);
+        this(key, topicKey.defaultValue(), Scope.SERVER, topicKey.validValues(), topicKey);
     }
 
     BrokerConfigKey(String key, ValidValues validValues) {
-        this(key, "", Scope.ANY, validValues);
+        this(key, "", Scope.SERVER, validValues);
     }
 
     BrokerConfigKey(String key, String defaultValue, Scope scope, ValidValues validValues) {
@@ -166,7 +167,7 @@ public enum BrokerConfigKey {
 
     /** Whether each broker falls back to its own server.properties, which the metadata does not hold. */
     public boolean overridesServerKey() {
-        return compareTo(LOG_SEGMENT_BYTES) >= 0;
+        return scope == Scope.SERVER;
     }
 
     /** Whether the key falls back to the active controller's server.properties. */
