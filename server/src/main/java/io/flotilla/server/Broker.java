@@ -141,7 +141,8 @@ public final class Broker {
 
     private void addMetadataListeners() {
         base.applied.addListeners(
-                new LargeBatchListener(base.budget).andThen(engine.replicas()),
+                new LargeBatchListener(base.budget),
+                engine.replicas(),
                 base.topicNames, // before a coordinator can write a new topic's id
                 base.coordinators,
                 base.image,

@@ -4,11 +4,4 @@ package io.flotilla.broker.membership.metadata;
 @FunctionalInterface
 public interface MetadataListener {
     void onChange(MetadataChange change);
-
-    default MetadataListener andThen(MetadataListener next) {
-        return change -> {
-            onChange(change);
-            next.onChange(change);
-        };
-    }
 }
