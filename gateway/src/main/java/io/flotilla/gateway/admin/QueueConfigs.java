@@ -6,6 +6,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.record.BatchLayout;
@@ -80,16 +81,18 @@ final class QueueConfigs {
         return configs;
     }
 
-    static Map<String, String> ofDeadLetterTopic(
-            String queue, Map<String, String> ofQueue, Map<String, String> defaults) {
+    static Map<String, String> ofDeadLetterTopic(String queue, Map<String, String> ofQueue, MetadataImage image) {
         Map<String, String> configs = retained(Queues.deadLetters(queue));
         configs.putAll(Maps.filterKeys(ofQueue, QueueConfigs::isOfBothTopics));
         configs.put(OPT_IN, "true");
         // A dead letter is larger than its job: it has more headers, and is not compressed.
         TopicConfigKey limit = TopicConfigKey.MAX_MESSAGE_BYTES;
         Integer jobBytesMax = Ints.tryParse(
-                ofQueue.getOrDefault(limit.key(), limit.valueIn(defaults)).trim());
-        configs.put(limit.key(), Integer.toString(BatchLayout.entryLimit(jobBytesMax == null ? 0 : jobBytesMax)));
+                ofQueue.getOrDefault(limit.key(), limit.valueIn(image.topics().defaults()))
+                        .trim());
+        int largest =
+                image.brokerConfigs().perBrokerMessageBytes().reduce(jobBytesMax == null ? 0 : jobBytesMax, Math::max);
+        configs.put(limit.key(), Integer.toString(BatchLayout.entryLimit(largest)));
         return configs;
     }
 

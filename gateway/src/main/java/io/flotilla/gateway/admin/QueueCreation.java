@@ -135,8 +135,7 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
                 .setPartitions(1)
                 .setReplicationFactor(
                         existing.map(QueueAdminApi::replicationFactor).orElse(request.getReplicationFactor()))
-                .putAllConfigs(QueueConfigs.ofDeadLetterTopic(
-                        call.name(), configs, call.image().topics().defaults()))
+                .putAllConfigs(QueueConfigs.ofDeadLetterTopic(call.name(), configs, call.image()))
                 .build();
         Map<String, String> ofGroup = Maps.filterKeys(configs, QueueConfigs::isOfGroup);
         // The dead-letter topic does not exist yet, so its name cannot be validated.

@@ -11,7 +11,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AcquireRecords;
@@ -192,7 +191,7 @@ final class QueueRedrive {
     /** Fails unless it has letters to move. */
     private CompletableFuture<List<ReceivedRecord>> onLocked(PartitionId id, AcquiredRecords locked) {
         if (locked.getError().getCode() == ErrorCode.MESSAGE_TOO_LARGE.number()) {
-            if (bytesMax >= BatchLayout.entryLimit(letters.settings().maxMessageBytes())) {
+            if (bytesMax >= call.image().batchBytesMax()) {
                 throw QueueCall.error(
                         ErrorCode.MESSAGE_TOO_LARGE,
                         "a dead letter exceeds " + (bytesMax >> 20)

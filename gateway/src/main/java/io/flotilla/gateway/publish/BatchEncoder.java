@@ -1,7 +1,6 @@
 package io.flotilla.gateway.publish;
 
 import com.google.common.primitives.ImmutableIntArray;
-import io.flotilla.model.image.TopicSettings;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
@@ -37,8 +36,8 @@ final class BatchEncoder {
 
     private BatchEncoder() {}
 
-    static int batchBytesMax(TopicSettings settings) {
-        return Math.max(1, Math.min(BATCH_BYTES_MAX, settings.maxMessageBytes()));
+    static int batchBytesMax(int maxMessageBytes) {
+        return Math.max(1, Math.min(BATCH_BYTES_MAX, maxMessageBytes));
     }
 
     /**

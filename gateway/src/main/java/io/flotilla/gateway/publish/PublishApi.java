@@ -55,7 +55,7 @@ public final class PublishApi {
         CompletableFuture<Long> producerId = context.producerIds().next();
         CompletableFuture<CreateProducerTokenResponse> response = context.topics()
                 .resolve(request.getTopic(), 0, AclOperation.WRITE, caller)
-                .thenCompose(topic -> producerId.thenApply(id -> PublishRouter.newToken(id, topic)))
+                .thenCompose(topic -> producerId.thenApply(id -> router.newToken(id, topic)))
                 .thenApply(token -> CreateProducerTokenResponse.newBuilder()
                         .setProducerToken(token.encode())
                         .build());

@@ -2,8 +2,11 @@ package io.flotilla.gateway.publish;
 
 import com.google.common.collect.MapMaker;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicSettings;
 import io.flotilla.model.record.BatchLayout;
@@ -13,6 +16,7 @@ import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.SparseSequence;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
@@ -27,8 +31,16 @@ final class PublishRouter {
     private final ConcurrentMap<TopicImage, TopicState> topics =
             new MapMaker().weakKeys().makeMap();
 
-    /** @param settings kept because parsing them costs more than the rest of a small request */
-    private record TopicState(TopicSettings settings, StickyPartitioner partitioner) {}
+    /**
+     * @param settings kept because parsing them costs more than the rest of a small request
+     * @param limits max.message.bytes on each broker. Batches are built for the smallest and checked against the
+     *     largest, since the leader can change
+     */
+    private record TopicState(
+            BrokerConfigsImage configs,
+            LogSettings settings,
+            IntSummaryStatistics limits,
+            StickyPartitioner partitioner) {}
 
     PublishRouter(GatewayContext context) {
         this(context, "gateway");
@@ -41,9 +53,8 @@ final class PublishRouter {
                 .toList();
     }
 
-    static ProducerToken newToken(long producerId, TopicImage topic) {
-        return new ProducerToken(
-                producerId, topic.id(), topic.partitions().size(), BatchEncoder.batchBytesMax(topic.settings()));
+    ProducerToken newToken(long producerId, TopicImage topic) {
+        return new ProducerToken(producerId, topic.id(), topic.partitions().size(), batchBytesMax(topic));
     }
 
     /**
@@ -93,33 +104,33 @@ final class PublishRouter {
         MetadataImage image = context.image().get();
         PublishValidator.checkWritable(topic.name(), image); // the lookup may have awaited metadata
         topic.requireWritable();
-        TopicState state = topics.computeIfAbsent(topic, this::newState);
-        TopicSettings settings = state.settings().cappedBy(image);
+        TopicState state = state(topic);
+        int smallest = image.capBatchBytes(state.limits().getMin());
         int partitions = topic.partitions().size();
         BatchEncoder.Layout layout;
         if (token == null) {
             int keyless = needsStickyPartition(request)
                     ? state.partitioner().partition(topic, call, request.sizeBytes(), pending.response())
                     : 0;
-            layout = new BatchEncoder.Layout(partitions, keyless, BatchEncoder.batchBytesMax(settings));
+            layout = new BatchEncoder.Layout(partitions, keyless, BatchEncoder.batchBytesMax(smallest));
         } else {
             PublishValidator.checkToken(token, topic);
             layout = new BatchEncoder.Layout(
                     token.partitions(), token.keylessPartition(request.sequence()), token.batchBytesMax());
         }
         long nowMs = context.clock().wallMs();
-        PublishValidator.checkRecords(request, topic, settings.log(), nowMs);
-        int kafkaBytesMax = image.featureLevel() >= FeatureRange.KAFKA_PUBLISH ? settings.maxMessageBytes() : 0;
+        PublishValidator.checkRecords(request, topic, state.settings(), nowMs);
+        int kafkaBytesMax = image.featureLevel() >= FeatureRange.KAFKA_PUBLISH ? smallest : 0;
         int sharedBytesMax = token == null ? layout.batchBytesMax() : 0;
         List<PendingBatch> batches = new ArrayList<>(1);
         for (BatchEncoder.Encoded plain : BatchEncoder.encode(request, layout, kafkaBytesMax, nowMs)) {
             BatchEncoder.Encoded batch =
-                    compressToFit && plain.entry().remaining() > settings.maxMessageBytes() ? compress(plain) : plain;
+                    compressToFit && plain.entry().remaining() > smallest ? compress(plain) : plain;
             PublishValidator.checkBatchSize(
                     batch.indexes().get(0),
                     batch.indexes().length(),
                     batch.entry().remaining(),
-                    settings.maxMessageBytes());
+                    image.capBatchBytes(state.limits().getMax()));
             long sequence = token == null
                     ? SparseSequence.NONE
                     : ProducerToken.sparseSequence(request.sequence(), batch.number());
@@ -150,13 +161,26 @@ final class PublishRouter {
     }
 
     int batchBytesMax(TopicImage topic) {
-        return BatchEncoder.batchBytesMax(
-                topics.computeIfAbsent(topic, this::newState).settings());
+        return BatchEncoder.batchBytesMax(state(topic).limits().getMin());
     }
 
-    private TopicState newState(TopicImage topic) {
-        return new TopicState(
-                topic.settings(), new StickyPartitioner(context.clock().nanos()));
+    private TopicState state(TopicImage topic) {
+        BrokerConfigsImage configs = context.image().get().brokerConfigs();
+        TopicState state = topics.get(topic);
+        if (state == null || !configs.equals(state.configs())) {
+            TopicSettings settings = topic.settings();
+            var limits = topic.configs().containsKey(TopicConfigKey.MAX_MESSAGE_BYTES.key())
+                    ? new IntSummaryStatistics()
+                    : configs.perBrokerMessageBytes().summaryStatistics();
+            limits.accept(settings.maxMessageBytes());
+            state = new TopicState(
+                    configs,
+                    settings.log(),
+                    limits,
+                    new StickyPartitioner(context.clock().nanos()));
+            topics.put(topic, state);
+        }
+        return state;
     }
 
     private static boolean needsStickyPartition(RawPublishRequest request) {

@@ -3,6 +3,8 @@ package io.flotilla.model.image;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
@@ -108,6 +110,14 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
                         .flatMap(BrokerConfigKey::topicKey)
                         .ifPresent(key -> defaults.put(key.key(), value)));
         return defaults;
+    }
+
+    /** The values of message.max.bytes that are set for single brokers. */
+    public IntStream perBrokerMessageBytes() {
+        return byBroker.keySet().stream()
+                .filter(broker -> broker >= 0)
+                .flatMap(broker -> Stream.ofNullable(of(broker).get(BrokerConfigKey.MESSAGE_MAX_BYTES.key())))
+                .mapToInt(Integer::parseInt);
     }
 
     /** The values that groups inherit from this broker's server.properties, by group config name. */

@@ -303,12 +303,21 @@ public record MetadataImage(
         return (int) Math.max(BatchLayout.BASE_ENTRY_BYTES, Math.min(BatchLayout.MAX_ENTRY_BYTES, fitting));
     }
 
-    /** The largest batch that readers of a topic expect. Unlike the cap, a smaller broker does not lower it. */
+    /** Applies {@link #batchBytesMax} to a value of max.message.bytes. */
+    public int capBatchBytes(int bytes) {
+        return bytes <= BatchLayout.BASE_ENTRY_BYTES ? bytes : Math.min(bytes, batchBytesMax());
+    }
+
+    /**
+     * The largest record that a queue delivers. It can exceed max.message.bytes or the cap, since either may have been
+     * lowered after the record was stored.
+     */
     public int storedBatchBytesMax(String topic) {
-        return BatchLayout.entryLimit(topics.named(topic)
+        int allowed = topics.named(topic)
                 .filter(known -> featureLevel >= FeatureRange.LARGE_BATCHES)
                 .map(known -> Integer.parseInt(known.value(TopicConfigKey.MAX_MESSAGE_BYTES)))
-                .orElse(0));
+                .orElse(0);
+        return Math.max(batchBytesMax(), BatchLayout.entryLimit(allowed));
     }
 
     /** Most replicas that the broker may be assigned; unlimited below the feature level that enforces it. */

@@ -1,6 +1,5 @@
 package io.flotilla.model.image;
 
-import io.flotilla.model.record.BatchLayout;
 import java.util.Map;
 
 /**
@@ -43,14 +42,8 @@ public record TopicSettings(
 
     /** Applies {@link MetadataImage#batchBytesMax}. */
     public TopicSettings cappedBy(MetadataImage image) {
-        return maxMessageBytes <= BatchLayout.BASE_ENTRY_BYTES
-                ? this
-                : new TopicSettings(
-                        durability,
-                        minInsyncReplicas,
-                        Math.min(maxMessageBytes, image.batchBytesMax()),
-                        uncleanLeaderElection,
-                        log);
+        return new TopicSettings(
+                durability, minInsyncReplicas, image.capBatchBytes(maxMessageBytes), uncleanLeaderElection, log);
     }
 
     /** A copy that allows unclean elections, for an operator's request. */

@@ -111,7 +111,7 @@ final class DeadLetterWriter {
             ShareGroupConfig config,
             List<DeadLetter> letters,
             Map<Long, DeadLetterSink.Failure> failed) {
-        int batchBytesMax = context.ports.image().get().storedBatchBytesMax(context.topic);
+        int batchBytesMax = context.ports.image().get().batchBytesMax();
         var granted = new CompletableFuture<Boolean>();
         MemoryPool.Lease lease = largeLetters.acquire(
                 LARGE_COPIES * batchBytesMax, () -> context.loop.execute(() -> granted.complete(context.isClosed())));

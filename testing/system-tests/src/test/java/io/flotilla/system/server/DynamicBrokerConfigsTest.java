@@ -3,6 +3,8 @@ package io.flotilla.system.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.flotilla.client.AcknowledgeType;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
@@ -11,16 +13,25 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.QueueConsumer;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.image.Queues;
+import io.flotilla.proto.v1.CreateQueueRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
+import io.flotilla.proto.v1.PublishRecord;
+import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.QueuesServiceGrpc;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -90,6 +101,62 @@ class DynamicBrokerConfigsTest {
     }
 
     @Test
+    void publishFollowsTheLeadersOwnBatchLimit() {
+        CLUSTER.createTopic(new NewTopic("published", 1, 1).withConfigs(Map.of("cleanup.policy", "delete")));
+        try {
+            alter(BROKER, "message.max.bytes=3000000");
+            Await.until("a larger record is accepted", TIMEOUT, () -> publishes("published", 1, 2_000_000));
+            alter(BROKER, "message.max.bytes=10000");
+            Await.until("the lower limit applies", TIMEOUT, () -> !publishes("published", 1, 20_000));
+            Await.until("batches are split to fit", TIMEOUT, () -> publishes("published", 10, 6_000));
+        } finally {
+            alter(BROKER, "message.max.bytes");
+        }
+    }
+
+    @Test
+    void aLargeJobOutlastsTheLimitThatAdmittedIt() {
+        int bytes = 17 << 20;
+        try (var client = new StubClient(CLUSTER.address(2))) {
+            alter(BROKER, "message.max.bytes=33554432");
+            var queues = QueuesServiceGrpc.newBlockingStub(client.channel());
+            var unused = queues.createQueue(CreateQueueRequest.newBuilder()
+                    .setName("jobs")
+                    .setPartitions(1)
+                    .putConfigs("cleanup.policy", "delete")
+                    .build());
+            try (var producer =
+                    new Producer(CLUSTER.config(Map.of("max.request.size", "20000000", "compression.type", "none")))) {
+                byte[] value = new byte[bytes];
+                new Random(1).nextBytes(value);
+                producer.send(new ProducerRecord("jobs", new byte[1], value)).join();
+            }
+        } finally {
+            alter(BROKER, "message.max.bytes");
+        }
+        for (String queue : List.of("jobs", Queues.deadLetters("jobs"))) {
+            try (var consumer = new QueueConsumer(CLUSTER.config(Map.of("group.id", queue)))) {
+                consumer.subscribe(List.of(queue));
+                var job = consumer.poll(TIMEOUT).get(0);
+                assertThat(Objects.requireNonNull(job.value()).length).isEqualTo(bytes);
+                consumer.acknowledge(job, queue.equals("jobs") ? AcknowledgeType.REJECT : AcknowledgeType.ACCEPT);
+                consumer.commitSync();
+            }
+        }
+    }
+
+    @Test
+    void aConnectionLimitIsCappedAtWhatTheBrokerCanHold() {
+        alter(BROKER, "max.connections=2147483647");
+        Await.until(
+                "the cap is logged",
+                TIMEOUT,
+                () -> CLUSTER.log().stream()
+                        .anyMatch(line -> line.contains("max.connections=2147483647 is capped at")));
+        alter(BROKER, "max.connections");
+    }
+
+    @Test
     void eachStaticKeyGetsARemedyWithoutItsValue() {
         assertThatThrownBy(() -> alter(BROKER, "listener.name.client.ssl.keystore.password=hunter2"))
                 .hasMessageContaining("reloaded")
@@ -133,6 +200,20 @@ class DynamicBrokerConfigsTest {
                 .toList();
         CLUSTER.admin().alterConfigs(Map.of(resource, changes)).forEach(OperationResult::orThrow);
         CLUSTER.admin().describeConfigs(ALL);
+    }
+
+    /** False if the records are too large. */
+    private static boolean publishes(String topic, int records, int bytes) {
+        var record = PublishRecord.newBuilder()
+                .setValue(ByteString.copyFrom(new byte[bytes]))
+                .build();
+        var request = PublishRequest.newBuilder().setTopic(topic).addAllRecords(Collections.nCopies(records, record));
+        try (var client = new StubClient(CLUSTER.address(2))) {
+            return !client.streams().publish(request.build()).hasError();
+        } catch (StatusRuntimeException e) {
+            assertThat(e).hasMessageContaining("max.message.bytes");
+            return false;
+        }
     }
 
     /** The error of a call on a new connection; empty if it succeeds. */
