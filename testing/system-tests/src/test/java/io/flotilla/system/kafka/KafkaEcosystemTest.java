@@ -74,7 +74,12 @@ class KafkaEcosystemTest {
             try (var streams = ApacheKafka.start(
                             folder, "org.apache.kafka.streams.examples.wordcount.WordCountDemo " + file);
                     Admin admin = admin(CLUSTER.client(1))) {
-                awaitRecord(streams, "streams-wordcount-output", new LongDeserializer(), "be=" + 2 * run);
+                awaitRecord(
+                        streams,
+                        CLUSTER.client(1),
+                        "streams-wordcount-output",
+                        new LongDeserializer(),
+                        "be=" + 2 * run);
                 long read = run * (1 + 6);
                 Await.until(
                         "the input and the words are committed",
@@ -99,29 +104,37 @@ class KafkaEcosystemTest {
 
     @Test
     void mirrorMakerCopiesATopicAndAGroupsPosition() throws Exception {
-        try (Admin source = admin(kafka)) {
-            source.createTopics(
-                            List.of(new NewTopic("orders", 1, (short) 1).configs(Map.of("compression.type", "lz4"))))
+        assertMirrorMakerCopies(kafka, CLUSTER.client(1), "orders", "billing");
+    }
+
+    @Test
+    void mirrorMakerCopiesBackToKafka() throws Exception {
+        assertMirrorMakerCopies(CLUSTER.client(1), kafka, "returns", "refunds");
+    }
+
+    private static void assertMirrorMakerCopies(String from, String to, String topic, String group) throws Exception {
+        try (Admin source = admin(from)) {
+            source.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(Map.of("compression.type", "lz4"))))
                     .all()
                     .get();
-            send(kafka, "orders", "first", "second", "third");
-            source.alterConsumerGroupOffsets(
-                            "billing", Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(3)))
+            send(from, topic, "first", "second", "third");
+            source.alterConsumerGroupOffsets(group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(3)))
                     .all()
                     .get();
         }
         Path file = write("mm2.properties", """
-                clusters=kafka,flotilla
-                kafka.bootstrap.servers=%s
-                flotilla.bootstrap.servers=%s
-                kafka->flotilla.enabled=true
-                topics=orders
-                groups=billing
+                clusters=from,to
+                from.bootstrap.servers=%s
+                to.bootstrap.servers=%s
+                from->to.enabled=true
+                topics=%s
+                groups=%s
                 replication.policy.class=org.apache.kafka.connect.mirror.IdentityReplicationPolicy
                 sync.group.offsets.enabled=true
                 sync.group.offsets.interval.seconds=1
                 emit.checkpoints.interval.seconds=1
                 offset.lag.max=0
+                from.consumer.isolation.level=read_committed
                 emit.heartbeats.enabled=false
                 replication.factor=1
                 checkpoints.topic.replication.factor=1
@@ -130,12 +143,12 @@ class KafkaEcosystemTest {
                 status.storage.replication.factor=1
                 config.storage.replication.factor=1
                 plugin.discovery=service_load
-                """.formatted(kafka, CLUSTER.client(1)));
+                """.formatted(from, to, topic, group));
         try (var mirror = ApacheKafka.start(
-                        folder, "org.apache.kafka.connect.mirror.MirrorMaker " + file + " --clusters flotilla");
-                Admin target = admin(CLUSTER.client(1))) {
-            awaitRecord(mirror, "orders", new StringDeserializer(), "null=third");
-            Await.until("the group's position is copied", TIMEOUT, () -> committed(target, "billing") == 3);
+                        folder, "org.apache.kafka.connect.mirror.MirrorMaker " + file + " --clusters to");
+                Admin target = admin(to)) {
+            awaitRecord(mirror, to, topic, new StringDeserializer(), "null=third");
+            Await.until("the group's position is copied", TIMEOUT, () -> committed(target, group) == 3);
         }
     }
 
@@ -152,9 +165,10 @@ class KafkaEcosystemTest {
                 .sum();
     }
 
-    private static void awaitRecord(ClientProcess writer, String topic, Deserializer<?> values, String wanted) {
+    private static void awaitRecord(
+            ClientProcess writer, String bootstrap, String topic, Deserializer<?> values, String wanted) {
         Map<String, Object> config = Map.of(
-                "bootstrap.servers", CLUSTER.client(1),
+                "bootstrap.servers", bootstrap,
                 "group.id", UUID.randomUUID().toString(),
                 "auto.offset.reset", "earliest",
                 "metadata.max.age.ms", "500",
