@@ -11,12 +11,8 @@ import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.JaasUtils;
 
-/**
- * The options of a broker's Krb5LoginModule that matter for accepting tickets. The module itself never runs.
- *
- * @param serviceName empty if it is not set
- */
-public record KerberosJaas(String principal, String keyTab, String serviceName) {
+/** The options of a broker's Krb5LoginModule that matter for accepting tickets. The module itself never runs. */
+public record KerberosJaas(String principal, String keyTab) {
     private static final String MODULE = "com.sun.security.auth.module.Krb5LoginModule";
     private static final String EXAMPLE =
             MODULE + " required useKeyTab=true keyTab=\"FILE\" principal=\"kafka/HOST@REALM\";";
@@ -40,7 +36,7 @@ public record KerberosJaas(String principal, String keyTab, String serviceName) 
         }
         UnaryOperator<String> option =
                 key -> Strings.nullToEmpty(JaasContext.configEntryOption(context.configurationEntries(), key, MODULE));
-        var jaas = new KerberosJaas(option.apply("principal"), option.apply("keyTab"), option.apply("serviceName"));
+        var jaas = new KerberosJaas(option.apply("principal"), option.apply("keyTab"));
         if (jaas.principal.isEmpty() || jaas.keyTab.isEmpty()) {
             throw new IllegalArgumentException((inline.isEmpty() ? "the JAAS section " + context.name() : "it")
                     + " needs a keyTab and a principal, as in " + EXAMPLE);

@@ -139,12 +139,11 @@ public record SecurityConfig(
      * @param listener its name in Kafka, which prefixes its section of a JAAS file
      * @param jaas empty to read the JVM's JAAS file
      */
-    public record Kerberos(String listener, Secret jaas, String serviceName, String rules) {
+    public record Kerberos(String listener, Secret jaas, String rules) {
         static Kerberos of(ServerProperties properties, String listener) {
             return new Kerberos(
                     listener.replaceFirst("^KAFKA_(INTERNAL|RAFT|HTTP|CLIENT)$", "$1"),
                     new Secret(properties.text(listener, ServerKey.GSSAPI_SASL_JAAS_CONFIG)),
-                    properties.text(listener, ServerKey.SASL_KERBEROS_SERVICE_NAME),
                     properties.text(listener, ServerKey.SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES));
         }
     }

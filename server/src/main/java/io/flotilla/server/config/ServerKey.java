@@ -118,7 +118,7 @@ public enum ServerKey {
             "sasl.kerberos.service.name",
             "",
             ValueCheck.any(),
-            "the first component of the broker's Kerberos principal"),
+            "unused: the broker's Kerberos principal names the service"),
     SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES(
             "sasl.kerberos.principal.to.local.rules",
             "DEFAULT",

@@ -10,7 +10,6 @@ import io.flotilla.server.config.SecurityConfig;
 import java.io.File;
 import java.security.PrivilegedActionException;
 import java.security.PrivilegedExceptionAction;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -41,13 +40,8 @@ public final class KeytabAcceptor implements KerberosAcceptor {
             throw new IllegalArgumentException("the principal " + jaas.principal() + " must be SERVICE/HOST@REALM");
         }
         this.principal = new KerberosPrincipal(jaas.principal());
+        // As in Kafka, sasl.kerberos.service.name plays no part in accepting a ticket.
         this.service = jaas.principal().split("/", 2)[0];
-        for (String name : List.of(config.serviceName(), jaas.serviceName())) {
-            if (!name.isEmpty() && !name.equals(service)) {
-                throw new IllegalArgumentException("the service name " + name + " does not match the principal "
-                        + principal + "; set sasl.kerberos.service.name and any serviceName to " + service);
-            }
-        }
         this.file = new File(jaas.keyTab().replaceFirst("(?i)^FILE:", "")).getAbsoluteFile();
         this.keytab = KeyTab.getInstance(principal, file);
         this.rules = PrincipalRules.forKerberos(config.rules(), realm.orElse(principal.getRealm()));

@@ -94,13 +94,19 @@ class KerberosConfigTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"name=kafka, name=other", "useKeyTab=true, serviceName=other"})
+    void theServiceNameNeedNotMatchThePrincipal(String matching, String other) throws Exception {
+        Authenticator authenticator = start((KAFKA + INLINE).replace(matching, other));
+
+        assertThat(authenticator.kerberos().newExchange().getMechanismName()).isEqualTo("GSSAPI");
+    }
+
+    @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             kafka.keytab                  | absent            | absent is missing
             kafka.keytab                  | server.properties | has no usable key
             kafka/localhost               | kafka/other       | has no usable key for kafka/other@FLOTILLA.TEST
             kafka/localhost               | kafka             | must be SERVICE/HOST@REALM
-            name=kafka                    | name=other        | the service name other does not match
-            useKeyTab=true                | serviceName=other | the service name other does not match
             useKeyTab=true                | hunter2           | jaas.config is invalid: write it as
             keyTab=                       | hunter2=          | needs a keyTab and a principal
             listener.name.internal.gssapi | !                 | set listener.name.internal.gssapi.sasl.jaas.config
