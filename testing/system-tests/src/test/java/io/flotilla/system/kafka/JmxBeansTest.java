@@ -178,6 +178,7 @@ class JmxBeansTest {
         "JMX_PORT=9999 KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.ssl=true, server, remote.port=9999, authenticate",
         "JMX_PORT=9999 FLOTILLA_OPTS=-Dcom.sun.management.jmxremote.port=1, server, ignoring, authenticate=false",
         "JMX_PORT=70000, server, ignoring JMX_PORT=70000, jmxremote",
+        "KAFKA_OPTS=\"-javaagent:bin/java -Djava.security.krb5.conf=k\", config check, krb5.conf=k, -javaagent",
         "KAFKA_OPTS=-javaagent:bin/java=7071, server, -javaagent:bin/java=7071, jmxremote",
         "KAFKA_OPTS=-javaagent:gone.jar=7071, server, ignoring the agent gone.jar, -javaagent"
     })
