@@ -86,7 +86,12 @@ final class Progress {
                         0, topic.isMirrored() ? topic.partitions().size() : 0)
                 .mapToObj(number -> partition(topic, number))
                 .toList();
-        boolean unknown = all.stream().anyMatch(each -> each.getEndOffset() < 0 || each.getSourceEndOffset() < 0)
+        // A paused or stopped partition does not fetch, so it cannot see the source grow.
+        boolean unknown = all.stream()
+                        .anyMatch(each -> each.getEndOffset() < 0
+                                || each.getSourceEndOffset() < 0
+                                || each.getState() == MirrorState.MIRROR_STATE_PAUSED
+                                || each.getState() == MirrorState.MIRROR_STATE_STOPPED)
                 || topic.mirror().orElseThrow().promotedEndOffsetSum().orElse(0) < 0;
         long lag = all.stream()
                 .mapToLong(each -> Math.max(0, each.getSourceEndOffset() - each.getEndOffset()))

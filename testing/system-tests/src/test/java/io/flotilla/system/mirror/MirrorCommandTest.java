@@ -54,6 +54,7 @@ class MirrorCommandTest {
         JsonNode overHttp = JSON.readTree(get("/v1/mirrors"));
         new HttpApiSpec(get("/v1/openapi.yaml")).checkResponse("GET", "/v1/mirrors", 200, overHttp);
         assertThat(overHttp.at("/mirrors/0/topics/0/state").asText()).isEqualTo("PAUSED");
+        assertThat(overHttp.at("/mirrors/0/topics/0/lag").asLong()).isEqualTo(-1);
         assertThat(mirror(1, "--name old --promote")).contains("paused");
         assertThat(mirror(1, "--name old --delete")).contains("force");
 
