@@ -49,7 +49,8 @@ public final class SourceErrors {
                 return "access was denied: " + detail + "; in the source, allow the mirror's user READ and"
                         + " DESCRIBE_CONFIGS on the topics, and DESCRIBE on the groups and the cluster";
             } else if (cause instanceof UnsupportedVersionException) {
-                return "it does not support a request: " + detail + "; a mirror needs Kafka 2.1 or later";
+                return "it does not support a request: " + detail
+                        + "; a mirror needs a broker's listener, not a controller's, and Kafka 2.1 or later";
             } else if (cause instanceof TimeoutException
                     || cause instanceof org.apache.kafka.common.errors.TimeoutException) {
                 return "a request timed out; check that its brokers run, and that every broker here can reach their"
