@@ -127,13 +127,9 @@ record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.
     }
 
     private void checkRetention(Set<TopicPartition> partitions) {
-        var starts = source.get(source.admin()
-                .listOffsets(Maps.toMap(partitions, partition -> OffsetSpec.earliest()))
-                .all());
+        var starts = source.offsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
         Set<String> expiring = new TreeSet<>();
-        Maps.filterValues(starts, start -> start.offset() > 0)
-                .keySet()
-                .forEach(partition -> expiring.add(partition.topic()));
+        Maps.filterValues(starts, start -> start > 0).keySet().forEach(partition -> expiring.add(partition.topic()));
         if (!expiring.isEmpty()) {
             findings.note(
                     "retention",

@@ -1,6 +1,7 @@
 package io.flotilla.kafka.mirror.admin;
 
 import com.google.common.base.Strings;
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import io.flotilla.kafka.mirror.source.SourceErrors;
 import io.flotilla.model.error.ErrorCode;
@@ -10,6 +11,7 @@ import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.wire.StatusErrors;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,6 +44,9 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 public final class SourceCluster implements AutoCloseable {
     /** Kafka does not flag this topic of tiered storage as internal. */
     private static final String REMOTE_LOG_METADATA = "__remote_log_metadata";
+
+    /** Admin keeps a call's partitions in a linear-probing map, which takes quadratic time for similar topic names. */
+    private static final int LISTED_PARTITIONS_MAX = 500;
 
     private final String address;
     private final Admin admin;
@@ -152,13 +157,20 @@ public final class SourceCluster implements AutoCloseable {
 
     /** The high watermarks or, for READ_COMMITTED, the last stable offsets, in the order of the topics. */
     Map<TopicPartition, Long> ends(Collection<TopicDescription> topics, IsolationLevel isolation) {
-        Map<TopicPartition, OffsetSpec> wanted = new LinkedHashMap<>();
-        topics.forEach(topic -> topic.partitions()
-                .forEach(each -> wanted.put(new TopicPartition(topic.name(), each.partition()), OffsetSpec.latest())));
-        var result = admin.listOffsets(wanted, new ListOffsetsOptions(isolation));
-        return Maps.toMap(
-                wanted.keySet(),
-                partition -> get(result.partitionResult(partition)).offset());
+        List<TopicPartition> wanted = new ArrayList<>();
+        topics.forEach(topic ->
+                topic.partitions().forEach(each -> wanted.add(new TopicPartition(topic.name(), each.partition()))));
+        return offsets(wanted, OffsetSpec.latest(), isolation);
+    }
+
+    Map<TopicPartition, Long> offsets(Collection<TopicPartition> wanted, OffsetSpec spec, IsolationLevel isolation) {
+        Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
+        for (List<TopicPartition> some : Iterables.partition(wanted, LISTED_PARTITIONS_MAX)) {
+            var result = admin.listOffsets(Maps.toMap(some, partition -> spec), new ListOffsetsOptions(isolation));
+            some.forEach(partition -> offsets.put(
+                    partition, get(result.partitionResult(partition)).offset()));
+        }
+        return offsets;
     }
 
     static Optional<TopicId> id(TopicDescription topic) {
