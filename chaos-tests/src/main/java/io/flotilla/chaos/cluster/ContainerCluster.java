@@ -23,13 +23,24 @@ public final class ContainerCluster implements AutoCloseable {
     private final PrivateNetwork network;
     private final List<ContainerNode> nodes = new CopyOnWriteArrayList<>();
     private @Nullable DriverContainer driver;
+    private @Nullable ContainerCluster second;
     private final Set<Integer> retired = ConcurrentHashMap.newKeySet();
     private volatile Map<String, String> credentials = Map.of();
     private boolean closed;
 
     /** @param roundTripMs added between nodes, but not to clients; above 0 requires {@link Capability#PACKET_DELAY} */
     public ContainerCluster(int roundTripMs) {
-        this.network = PrivateNetwork.create(roundTripMs);
+        this(PrivateNetwork.create(roundTripMs));
+    }
+
+    private ContainerCluster(PrivateNetwork network) {
+        this.network = network;
+    }
+
+    /** Returns another cluster on the same network, without packet delay. Closing this one closes both. */
+    public synchronized ContainerCluster secondCluster() {
+        second = new ContainerCluster(network.upperHalf());
+        return second;
     }
 
     /** An operation on one node. */
@@ -154,7 +165,9 @@ public final class ContainerCluster implements AutoCloseable {
         }
         closed = true;
         DriverContainer workload = driver;
+        ContainerCluster other = second;
         try (network;
+                other;
                 workload) {
             onEach(nodes, ContainerNode::close);
         }

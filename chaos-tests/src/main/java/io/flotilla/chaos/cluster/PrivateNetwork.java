@@ -15,8 +15,10 @@ final class PrivateNetwork implements AutoCloseable {
     private final String prefix;
     private final Network network;
     private final int roundTripMs;
+    private final int offset;
 
-    private PrivateNetwork(String prefix, Network network, int roundTripMs) {
+    private PrivateNetwork(String prefix, Network network, int roundTripMs, int offset) {
+        this.offset = offset;
         this.roundTripMs = roundTripMs;
         this.prefix = prefix;
         this.network = network;
@@ -33,7 +35,7 @@ final class PrivateNetwork implements AutoCloseable {
                     .build();
             try {
                 network.getId();
-                return new PrivateNetwork(prefix, network, roundTripMs);
+                return new PrivateNetwork(prefix, network, roundTripMs, 0);
             } catch (DockerException e) {
                 if (attempt == ATTEMPTS_MAX) {
                     throw new IllegalStateException(
@@ -43,6 +45,11 @@ final class PrivateNetwork implements AutoCloseable {
                 }
             }
         }
+    }
+
+    /** Returns a view whose addresses are 128 higher. Closing it leaves the network open. */
+    PrivateNetwork upperHalf() {
+        return new PrivateNetwork(prefix, network, 0, 128);
     }
 
     /** What the nodes add to a round trip between them. */
@@ -56,11 +63,13 @@ final class PrivateNetwork implements AutoCloseable {
 
     /** The address with this last octet, 2 to 254. */
     String address(int last) {
-        return prefix + last;
+        return prefix + (offset + last);
     }
 
     @Override
     public void close() {
-        network.close();
+        if (offset == 0) {
+            network.close();
+        }
     }
 }

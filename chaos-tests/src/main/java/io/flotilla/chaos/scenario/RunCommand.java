@@ -123,6 +123,9 @@ public final class RunCommand implements Callable<Integer> {
         }
         RunSettings settings =
                 new RunSettings(image, drawn, minutes == null ? 2 : minutes, acks, results, keep, roundTripMs);
+        if (scenario == Scenario.LOST_SOURCE) {
+            return new StandbyRun(settings, out)::run;
+        }
         return () -> new ScenarioRun(scenario, settings, out).run().holds();
     }
 

@@ -107,7 +107,9 @@ public enum Scenario {
                     new PowerLoss())),
     NO_FAULT("inject nothing; there must be no election, and no broker may be fenced", new NoFault()),
     /** Has no single fault and no history, and runs in {@link io.flotilla.chaos.soak.SoakRun}. */
-    SOAK("age a cluster by a year in 20 minutes, replace every node, then follow the runbooks", null);
+    SOAK("age a cluster by a year in 20 minutes, replace every node, then follow the runbooks", null),
+    /** Runs in {@link StandbyRun}. */
+    LOST_SOURCE("kill -9 leaders on both sides of a mirror, then its whole source; the standby must be a prefix", null);
 
     static final int PARTITIONS = 6;
 
@@ -129,12 +131,16 @@ public enum Scenario {
     }
 
     Fault fault() {
-        return Objects.requireNonNull(fault, "soak runs in SoakRun");
+        return Objects.requireNonNull(fault, () -> this + " does not run in ScenarioRun");
     }
 
     /** Returns why this host cannot run the scenario, or empty if it can. */
     Optional<String> unsupported() {
-        Set<Capability> required = fault == null ? Set.of(Capability.LOOP_DISKS) : fault.requires();
+        Set<Capability> required = switch (this) {
+            case SOAK -> Set.of(Capability.LOOP_DISKS);
+            case LOST_SOURCE -> Set.of();
+            default -> fault().requires();
+        };
         return required.stream()
                 .sorted()
                 .flatMap(capability -> capability.missing().stream())
@@ -194,7 +200,7 @@ public enum Scenario {
             case NO_FAULT ->
                 new Mop.Expectation(
                         replicas, 0, 0, 0, faults, 0, 0, Set.of(Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_ELECTIONS));
-            case SOAK -> throw new IllegalStateException("soak records no history");
+            case SOAK, LOST_SOURCE -> throw new IllegalStateException(this + " checks no history");
         };
     }
 

@@ -19,6 +19,10 @@
  *       fault must interrupt a request of both stub workloads.
  *   <li>{@code kv} kills, cuts off and pauses the store's leader, under the simulator's clients and checker.
  * </ul>
+ *
+ * <p>{@code lost-source} mirrors plain and transactional writes to a second cluster. It kills a leader on each side,
+ * then all nodes of the source, and forces a promotion. It checks no history, but compares the two clusters' logs and
+ * group offsets.
  */
 @NullMarked
 package io.flotilla.chaos.scenario;

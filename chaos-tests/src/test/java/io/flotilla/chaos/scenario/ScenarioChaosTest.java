@@ -70,8 +70,14 @@ class ScenarioChaosTest {
                     .isTrue();
             return;
         }
-        Verdict verdict =
-                new ScenarioRun(scenario, new RunSettings(IMAGE, seed, MINUTES, "all", folder, false, 0), out).run();
+        RunSettings settings = new RunSettings(IMAGE, seed, MINUTES, "all", folder, false, 0);
+        if (scenario == Scenario.LOST_SOURCE) {
+            assertThat(new StandbyRun(settings, out).run())
+                    .as("seed %d, logs in %s", seed, folder)
+                    .isTrue();
+            return;
+        }
+        Verdict verdict = new ScenarioRun(scenario, settings, out).run();
         assertThat(verdict.holds())
                 .as("seed %d, history in %s: %s", seed, folder, verdict.examples())
                 .isTrue();
