@@ -62,7 +62,7 @@ final class DeferrableCommands {
     /** Operators need reassignments, the {@link #REMEDIES} and the deletion of configs when disks fill up. */
     private static boolean canWait(AdministrativeOperation operation) {
         return switch (operation.getOperationCase()) {
-            case CREATE_PARTITIONS, GROW_OFFSETS_TOPIC, REBALANCE -> true;
+            case CREATE_PARTITIONS, GROW_OFFSETS_TOPIC, REBALANCE, REMOTE_STORAGE -> true;
             case ALTER_PARTITION_REASSIGNMENTS -> false;
             case MIRROR ->
                 operation.getMirror().hasCreate() || operation.getMirror().hasSync();

@@ -193,6 +193,11 @@ class IdempotenceTest {
                         .setSourceBootstrapServers("127.0.0.1:9092");
                 yield operation;
             }
+            case REMOTE_STORAGE -> {
+                var operation = AdministrativeOperation.newBuilder();
+                operation.getRemoteStorageBuilder().setBegin("0-0123456789abcdef");
+                yield operation;
+            }
             case OPERATION_NOT_SET -> throw new AssertionError("not an operation");
         };
     }

@@ -4,7 +4,9 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicMirror;
+import io.flotilla.model.image.TopicTiering;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.ScramCredential;
@@ -45,6 +47,12 @@ public sealed interface MetadataRecord {
 
     /** A group's configs changed; these are all of its overrides. */
     record GroupConfigsSet(String group, Map<String, String> overrides) implements MetadataRecord {}
+
+    /** The cluster's generations in the object store changed. */
+    record RemoteGenerationsSet(RemoteGenerations generations) implements MetadataRecord {}
+
+    /** A topic's tiering began or ended, or one of its partitions had an unclean election. */
+    record TopicTieringSet(TopicId topic, TopicTiering change) implements MetadataRecord {}
 
     /** A mirror was created or changed, or deleted if it is empty. */
     record MirrorSet(String name, Optional<Mirror> mirror) implements MetadataRecord {}

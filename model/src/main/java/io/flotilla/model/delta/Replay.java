@@ -11,12 +11,14 @@ import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
+import io.flotilla.model.delta.MetadataRecord.RemoteGenerationsSet;
 import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.delta.MetadataRecord.TopicTieringSet;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -83,6 +85,11 @@ public final class Replay {
         } else if (record instanceof TopicMirrorSet set) {
             return image.withTopics(
                     image.topics().with(topic(image, set.topic()).withMirror(set.state())));
+        } else if (record instanceof RemoteGenerationsSet set) {
+            return image.withRemote(set.generations());
+        } else if (record instanceof TopicTieringSet set) {
+            return image.withTopics(
+                    image.topics().with(topic(image, set.topic()).withTiering(set.change())));
         } else if (record instanceof AclSet set) {
             return image.withSecurity(image.security().withAcl(set.acl(), set.present(), set.copiedFrom()));
         } else if (record instanceof ScramCredentialSet set) {

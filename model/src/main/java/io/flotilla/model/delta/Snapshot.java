@@ -10,13 +10,16 @@ import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
+import io.flotilla.model.delta.MetadataRecord.RemoteGenerationsSet;
 import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
+import io.flotilla.model.delta.MetadataRecord.TopicTieringSet;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.SecurityImage;
 import java.util.Iterator;
@@ -66,6 +69,9 @@ public final class Snapshot {
     private static void afterTopics(MetadataImage image, Consumer<MetadataRecord> sink) {
         image.groupConfigs().forEach((group, overrides) -> sink.accept(new GroupConfigsSet(group, overrides)));
         image.mirrors().forEach((name, mirror) -> sink.accept(new MirrorSet(name, Optional.of(mirror))));
+        if (!image.remote().equals(RemoteGenerations.NONE)) {
+            sink.accept(new RemoteGenerationsSet(image.remote()));
+        }
         SecurityImage security = image.security();
         security.acls().stream().forEach(acl -> sink.accept(new AclSet(acl, true, security.copiedFrom(acl))));
         security.credentials().forEach((user, keys) -> sink.accept(new ScramCredentialSet(user, Optional.of(keys))));
@@ -79,6 +85,9 @@ public final class Snapshot {
 
     private static void topic(TopicImage topic, Consumer<MetadataRecord> sink) {
         sink.accept(new TopicCreated(topic.name(), topic.id()));
+        if (topic.tiering().isEnabled()) {
+            sink.accept(new TopicTieringSet(topic.id(), topic.tiering()));
+        }
         if (topic.mirror().isPresent()) {
             sink.accept(new TopicMirrorSet(topic.id(), topic.mirror()));
         }

@@ -6,5 +6,7 @@ public final class InternalTopics {
     public static final String TRANSACTION_STATE = "__transaction_state";
     public static final String KV = "__flotilla_kv";
 
+    public static final String REMOTE = "__flotilla_remote";
+
     private InternalTopics() {}
 }

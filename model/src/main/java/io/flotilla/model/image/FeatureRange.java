@@ -119,6 +119,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: mirrors, and their read-only topics. */
     public static final int MIRRORS = 15;
 
+    /** From this level on: tiered topics, their manifests, and checkpoints in an object store. */
+    public static final int REMOTE_STORAGE = 15;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -68,8 +68,17 @@ public record InternalTopic(
             /* superUsersOnly= */ true,
             new Terms("key", "the key-value store", "client of the key-value store", "keys or locks"));
 
+    public static final InternalTopic REMOTE = new InternalTopic(
+            InternalTopics.REMOTE,
+            FeatureRange.REMOTE_STORAGE,
+            /* partitionsMax= */ 1_000,
+            LOSSLESS,
+            Map.of(),
+            /* superUsersOnly= */ true,
+            new Terms("manifest", "remote storage", "broker with remote storage", "tiered records"));
+
     /** In the order of their feature levels. */
-    public static final List<InternalTopic> ALL = List.of(OFFSETS, TRANSACTION_STATE, KV);
+    public static final List<InternalTopic> ALL = List.of(OFFSETS, TRANSACTION_STATE, KV, REMOTE);
 
     /**
      * The words for log and error messages.

@@ -33,7 +33,8 @@ public record MetadataImage(
         RequestsImage requests,
         SecurityImage security,
         PMap<String, PMap<String, String>> groupConfigs,
-        PMap<String, Mirror> mirrors) {
+        PMap<String, Mirror> mirrors,
+        RemoteGenerations remote) {
     private static final int DEFAULT_REPLICATION_FACTOR_MAX = 3;
 
     /** The image before bootstrap. */
@@ -49,7 +50,8 @@ public record MetadataImage(
             RequestsImage.EMPTY,
             SecurityImage.EMPTY,
             TreePMap.empty(),
-            TreePMap.empty());
+            TreePMap.empty(),
+            RemoteGenerations.NONE);
 
     /** The revisions that a recovery from a lost majority skips; more than are ever used between two recoveries. */
     public static final long REVISIONS_PER_RECOVERY = 1L << 32;
@@ -93,7 +95,8 @@ public record MetadataImage(
                 requests,
                 security,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     public MetadataImage withRevision(long newRevision) {
@@ -109,7 +112,8 @@ public record MetadataImage(
                 requests,
                 security,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     public MetadataImage withFeatureLevel(int level) {
@@ -125,7 +129,8 @@ public record MetadataImage(
                 requests.trimmedFor(level),
                 security,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     public MetadataImage withBrokers(BrokersImage newBrokers) {
@@ -141,7 +146,8 @@ public record MetadataImage(
                 requests,
                 security,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     public MetadataImage withTopics(TopicsImage newTopics) {
@@ -157,7 +163,8 @@ public record MetadataImage(
                 requests,
                 security,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     /** Whether the name is reserved for an internal topic at this image's feature level. */
@@ -182,7 +189,8 @@ public record MetadataImage(
                 requests,
                 security,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     public MetadataImage withRequests(RequestsImage newRequests) {
@@ -198,7 +206,8 @@ public record MetadataImage(
                 newRequests.trimmedFor(featureLevel),
                 security,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     public MetadataImage withSecurity(SecurityImage newSecurity) {
@@ -214,7 +223,8 @@ public record MetadataImage(
                 requests,
                 newSecurity,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     public MetadataImage withBrokerConfigs(BrokerConfigsImage newConfigs) {
@@ -230,7 +240,8 @@ public record MetadataImage(
                 requests,
                 security,
                 groupConfigs,
-                mirrors);
+                mirrors,
+                remote);
     }
 
     /** Replaces all overrides of the group. */
@@ -247,7 +258,8 @@ public record MetadataImage(
                 requests,
                 security,
                 overrides.isEmpty() ? groupConfigs.minus(group) : groupConfigs.plus(group, TreePMap.from(overrides)),
-                mirrors);
+                mirrors,
+                remote);
     }
 
     /** Sets the mirror, or removes it if empty. */
@@ -264,7 +276,25 @@ public record MetadataImage(
                 requests,
                 security,
                 groupConfigs,
-                mirror.map(set -> mirrors.plus(name, set)).orElseGet(() -> mirrors.minus(name)));
+                mirror.map(set -> mirrors.plus(name, set)).orElseGet(() -> mirrors.minus(name)),
+                remote);
+    }
+
+    public MetadataImage withRemote(RemoteGenerations generations) {
+        return new MetadataImage(
+                clusterId,
+                historyId,
+                revision,
+                featureLevel,
+                brokers,
+                topics,
+                brokerConfigs,
+                nextProducerId,
+                requests,
+                security,
+                groupConfigs,
+                mirrors,
+                generations);
     }
 
     /** The configs that are set on the group, sorted by key. */

@@ -25,9 +25,11 @@ public record TopicImage(
         PMap<String, String> configs,
         PMap<String, String> defaults,
         PVector<PartitionState> partitions,
-        Optional<TopicMirror> mirror) {
+        Optional<TopicMirror> mirror,
+        TopicTiering tiering) {
     public static TopicImage empty(String name, TopicId id) {
-        return new TopicImage(name, id, TreePMap.empty(), TreePMap.empty(), TreePVector.empty(), Optional.empty());
+        return new TopicImage(
+                name, id, TreePMap.empty(), TreePMap.empty(), TreePVector.empty(), Optional.empty(), TopicTiering.NONE);
     }
 
     public Optional<PartitionState> partition(int number) {
@@ -86,7 +88,9 @@ public record TopicImage(
     }
 
     TopicImage withDefaults(PMap<String, String> newDefaults) {
-        return defaults.equals(newDefaults) ? this : new TopicImage(name, id, configs, newDefaults, partitions, mirror);
+        return defaults.equals(newDefaults)
+                ? this
+                : new TopicImage(name, id, configs, newDefaults, partitions, mirror, tiering);
     }
 
     /** Replaces partition {@code number}, or appends it if {@code number} equals the partition count. */
@@ -101,7 +105,8 @@ public record TopicImage(
                 configs,
                 defaults,
                 number == partitions.size() ? partitions.plus(state) : partitions.with(number, state),
-                mirror);
+                mirror,
+                tiering);
     }
 
     public TopicImage withConfig(String key, Optional<String> value) {
@@ -111,11 +116,16 @@ public record TopicImage(
                 value.map(v -> configs.plus(key, v)).orElseGet(() -> configs.minus(key)),
                 defaults,
                 partitions,
-                mirror);
+                mirror,
+                tiering);
+    }
+
+    public TopicImage withTiering(TopicTiering change) {
+        return new TopicImage(name, id, configs, defaults, partitions, mirror, tiering.with(change));
     }
 
     public TopicImage withMirror(Optional<TopicMirror> newMirror) {
-        return new TopicImage(name, id, configs, defaults, partitions, newMirror);
+        return new TopicImage(name, id, configs, defaults, partitions, newMirror, tiering);
     }
 
     /** Whether its mirror copies its configs. Not while a partition is stopped, so that retention can be raised. */

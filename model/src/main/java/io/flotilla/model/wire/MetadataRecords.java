@@ -12,12 +12,14 @@ import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
+import io.flotilla.model.delta.MetadataRecord.RemoteGenerationsSet;
 import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.delta.MetadataRecord.TopicTieringSet;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
@@ -83,6 +85,10 @@ public final class MetadataRecords {
             message.setMirror(MirrorMessages.toMessage(set));
         } else if (record instanceof TopicMirrorSet set) {
             message.setTopicMirror(MirrorMessages.toMessage(set));
+        } else if (record instanceof RemoteGenerationsSet set) {
+            message.setRemoteGenerations(RemoteMessages.toMessage(set.generations()));
+        } else if (record instanceof TopicTieringSet set) {
+            message.setTopicTiering(RemoteMessages.toMessage(set));
         } else if (record instanceof AclSet set) {
             message.setAcl(AclRecord.newBuilder()
                     .setAcl(SecurityMessages.toMessage(set.acl()))
@@ -136,6 +142,8 @@ public final class MetadataRecords {
                         message.getGroupConfigs().getOverridesMap());
             case MIRROR -> MirrorMessages.mirror(message.getMirror());
             case TOPIC_MIRROR -> MirrorMessages.topicMirror(message.getTopicMirror());
+            case REMOTE_GENERATIONS -> RemoteMessages.generations(message.getRemoteGenerations());
+            case TOPIC_TIERING -> RemoteMessages.tiering(message.getTopicTiering());
             case ACL ->
                 new AclSet(
                         SecurityMessages.acl(message.getAcl().getAcl()),

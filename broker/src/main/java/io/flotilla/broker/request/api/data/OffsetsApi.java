@@ -231,7 +231,7 @@ public final class OffsetsApi {
             case OFFSET_SPEC_LATEST -> OffsetSpec.LATEST;
             case OFFSET_SPEC_TIMESTAMP -> OffsetSpec.TIMESTAMP;
             case OFFSET_SPEC_MAX_TIMESTAMP -> OffsetSpec.MAX_TIMESTAMP;
-            case OFFSET_SPEC_UNSPECIFIED, UNRECOGNIZED ->
+            case OFFSET_SPEC_EARLIEST_LOCAL, OFFSET_SPEC_LATEST_TIERED, OFFSET_SPEC_UNSPECIFIED, UNRECOGNIZED ->
                 throw FlotillaError.notApplied(
                                 ErrorCode.INVALID_REQUEST,
                                 "spec " + query.getSpecValue() + " is unknown; use OFFSET_SPEC_EARLIEST, _LATEST,"

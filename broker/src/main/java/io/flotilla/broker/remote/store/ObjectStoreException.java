@@ -1,0 +1,29 @@
+package io.flotilla.broker.remote.store;
+
+import org.jspecify.annotations.Nullable;
+
+/** A failed request to an {@link ObjectStore}. Its message names the object, and holds no credential. */
+public final class ObjectStoreException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    /** Why it failed. */
+    public enum Kind {
+        /** The bucket has no such object. */
+        NOT_FOUND,
+        /** The object does not hold what was written. */
+        CORRUPT,
+        /** The store is unreachable or slow, has no such bucket, or refuses the request. */
+        UNAVAILABLE
+    }
+
+    private final Kind kind;
+
+    public ObjectStoreException(Kind kind, String message, @Nullable Throwable cause) {
+        super(message, cause);
+        this.kind = kind;
+    }
+
+    public Kind kind() {
+        return kind;
+    }
+}
