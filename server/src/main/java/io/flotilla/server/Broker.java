@@ -75,6 +75,7 @@ public final class Broker {
     final BrokerServices services;
     final MirrorFetchers mirrorFetchers;
     final MirrorApi mirrors;
+    final Optional<RemoteEngine> remote;
     private final BrokerContext base;
     private final LogManager logs;
     private final BrokerLifecycle lifecycle;
@@ -114,6 +115,7 @@ public final class Broker {
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
         addMetadataListeners();
+        this.remote = base.ports.remote().map(ports -> new RemoteEngine(base, ports));
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
         HealthReporter health =
                 new HealthReporter(probes, logs, () -> engine.fetcher().unreachableBrokers(sessionNanos));
@@ -200,6 +202,7 @@ public final class Broker {
     public void start() {
         follower.start();
         lifecycle.start();
+        remote.ifPresent(RemoteEngine::start);
         var isolation = services.isolation;
         base.calls.failOnCutOff(base.ports.metadataLoop(), isolation::isCutOffFrom);
         // The gateway resends those calls until the controller counts as lost.
@@ -216,6 +219,7 @@ public final class Broker {
         follower.stop();
         peerClocks.stop();
         mirrors.stop();
+        remote.ifPresent(RemoteEngine::stop);
         services.shares.partitions.stop();
         base.coordinators.stop();
         return mirrorFetchers.stop().thenCompose(stopped -> engine.stop());

@@ -4,25 +4,33 @@ import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.loop.ScheduledControlLoop;
 import io.flotilla.broker.loop.WorkerControlLoop;
 import io.flotilla.broker.loop.Workers;
+import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.replication.partition.context.Compressors;
 import io.flotilla.broker.replication.partition.context.PartitionListener;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequestSender;
 import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.gateway.rpc.InProcessChannels;
 import io.flotilla.kafka.mirror.source.NetworkSources;
 import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.model.disk.Disk;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.RemoteConfig;
 import io.flotilla.server.config.ThreadsConfig;
+import io.flotilla.server.remote.ObjectStoreClient;
 import io.flotilla.server.security.MirrorCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerServiceDefinition;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -47,6 +55,7 @@ import java.util.stream.IntStream;
  * @param mirrorTasks gives a thread to each mirror request, and to each mirror whose metadata is copied here
  * @param requestInterceptor wraps the sender of follower requests, to observe them
  * @param eventInterceptor wraps the listener of partition events, to observe them
+ * @param remote empty without {@code remote.storage.uri}
  */
 public record BrokerPorts(
         Clock clock,
@@ -70,9 +79,11 @@ public record BrokerPorts(
         Executor mirrorConverters,
         Executor mirrorTasks,
         UnaryOperator<ReplicaRequestSender> requestInterceptor,
-        UnaryOperator<PartitionListener> eventInterceptor) {
+        UnaryOperator<PartitionListener> eventInterceptor,
+        Optional<RemotePorts> remote) {
     private static final int SLAB_BYTES = 4 << 20;
     private static final int SLABS_MIN = 16;
+    private static final int REMOTE_IO_THREADS = 8;
 
     static BrokerPorts real(
             Clock clock, NodeThreads threads, NodeConfig config, Function<Endpoint, ManagedChannel> channels) {
@@ -113,7 +124,26 @@ public record BrokerPorts(
                 threads.onDemand("mirror-converter", sizes.decompressors()),
                 threads.pool("mirror-admin"),
                 UnaryOperator.identity(),
-                UnaryOperator.identity());
+                UnaryOperator.identity(),
+                config.remote()
+                        .map(remote ->
+                                remotePorts(remote, threads, config.storage().logDirs())));
+    }
+
+    private static RemotePorts remotePorts(RemoteConfig config, NodeThreads threads, List<Path> logDirs) {
+        var store = ObjectStoreClient.open(config);
+        threads.onClose(store::close);
+        return new RemotePorts(
+                store,
+                config.settings(),
+                new ScheduledControlLoop(threads.single("remote-control")),
+                threads.onDemand("remote-io", REMOTE_IO_THREADS),
+                () -> cacheDisk(logDirs));
+    }
+
+    private static Disk cacheDisk(List<Path> logDirs) {
+        Path usable = logDirs.stream().filter(Files::isWritable).findFirst().orElse(logDirs.get(0));
+        return FileDisk.at(usable.resolve(RemotePorts.CACHE_FOLDER));
     }
 
     private static List<ControlLoop> publishLoops(NodeThreads threads, ThreadsConfig sizes) {

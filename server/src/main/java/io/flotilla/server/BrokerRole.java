@@ -336,6 +336,7 @@ final class BrokerRole implements AutoCloseable {
                 broker.transactions.metrics(),
                 broker.services.shares.metrics(),
                 new KvMetrics(broker.kv),
+                readings -> broker.remote.ifPresent(remote -> remote.metrics.forEach(group -> group.read(readings))),
                 new MirrorMetrics(broker.mirrorFetchers::stats, broker.mirrors::blockedResources),
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
     }

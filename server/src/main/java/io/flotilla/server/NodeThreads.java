@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -29,6 +30,7 @@ final class NodeThreads implements AutoCloseable {
     private final Thread.UncaughtExceptionHandler faultHandler;
     private final Deque<ExecutorService> executors = new ArrayDeque<>();
     private final List<Thread> threads = new ArrayList<>();
+    private final List<Runnable> closers = new CopyOnWriteArrayList<>();
     private @Nullable ExecutorService logWorkers;
     private volatile boolean closing;
 
@@ -86,6 +88,11 @@ final class NodeThreads implements AutoCloseable {
         return executor;
     }
 
+    /** Stops a client that has its own threads, before the executors that its callbacks use. */
+    void onClose(Runnable closer) {
+        closers.add(closer);
+    }
+
     /** Starts a dedicated thread for one task. */
     Thread thread(String name, Runnable task) {
         Thread thread = named(name).newThread(task);
@@ -124,6 +131,7 @@ final class NodeThreads implements AutoCloseable {
     @Override
     public void close() {
         closing = true;
+        closers.forEach(Runnable::run);
         List<ExecutorService> present;
         List<Thread> single;
         synchronized (this) {

@@ -1,5 +1,6 @@
 package io.flotilla.server.backup;
 
+import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.server.config.NodeConfig;
 import java.io.IOException;
@@ -18,8 +19,8 @@ public final class NodeDirectories {
     static final String RESTORE_MARKER = "restore-in-progress";
 
     /** The file of {@code storage format} is configuration, like server.properties. */
-    private static final Set<String> NOT_DATA =
-            Set.of(LOCK, RESTORE_MARKER, "lost+found", "bootstrap.properties", "metadata-ballast");
+    private static final Set<String> NOT_DATA = Set.of(
+            LOCK, RESTORE_MARKER, "lost+found", "bootstrap.properties", "metadata-ballast", RemotePorts.CACHE_FOLDER);
 
     /** Empty on a controller-only node. */
     final List<Path> logs;

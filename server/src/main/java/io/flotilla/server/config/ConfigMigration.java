@@ -68,7 +68,8 @@ public final class ConfigMigration {
                     .or(() -> Optional.of("Flotilla needs no ZooKeeper").filter(reason -> key.startsWith("zookeeper.")))
                     .ifPresent(reason -> {
                         entries.remove(key);
-                        notes.add("removed " + key + ": " + reason);
+                        String level = ForeignKeys.tieringAdvice(key).isPresent() ? WARNING : "";
+                        notes.add(level + "removed " + key + ": " + reason);
                     });
         }
         ServerProperties.renameAliases(entries).forEach((old, name) -> notes.add("renamed " + old + " to " + name));

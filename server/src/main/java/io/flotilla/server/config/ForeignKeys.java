@@ -81,7 +81,19 @@ final class ForeignKeys {
         return IGNORED.entrySet().stream()
                 .filter(group -> List.of(group.getValue().split("\\s+")).contains(key))
                 .map(Map.Entry::getKey)
-                .findFirst();
+                .findFirst()
+                .or(() -> tieringAdvice(key));
+    }
+
+    /** What replaces a key of Kafka's tiered storage. A plug-in's own keys may ask for encryption, and stay unknown. */
+    static Optional<String> tieringAdvice(String key) {
+        if (key.matches("log\\.local\\.retention\\.(ms|bytes)")) {
+            return Optional.of("set " + key.substring("log.".length()) + " on each tiered topic");
+        }
+        return key.matches("remote\\.(log|fetch|list)\\.[a-z.]+")
+                        && ServerKey.named(key).isEmpty()
+                ? Optional.of("remote.storage.uri enables tiered storage, which has no plug-ins or quotas")
+                : Optional.empty();
     }
 
     /** Advice for a rejected key; empty if Kafka does not have it either. */

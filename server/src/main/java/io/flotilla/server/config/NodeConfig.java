@@ -47,6 +47,7 @@ public record NodeConfig(
         Groups groups,
         Transactions transactions,
         KvConfig kv,
+        Optional<RemoteConfig> remote,
         List<Setting> settings,
         List<String> remarks) {
     /** The name of the Raft listener, which a controller that joins an existing quorum must configure. */
@@ -212,6 +213,7 @@ public record NodeConfig(
         List<Path> logDirs = logDirs(properties, problems);
         timing(properties, problems);
         Groups.check(properties, problems);
+        RemoteConfig.check(properties, problems);
         NetworkConfig.check(properties, problems);
         SecurityConfig security = SecurityConfig.of(properties, listeners);
         security.check(properties, problems);
@@ -244,17 +246,22 @@ public record NodeConfig(
                         properties.number(ServerKey.BROKER_CLOCK_SKEW_MAX_MS),
                         properties.number(ServerKey.BROKER_CLOCK_SETTLE_MS)),
                 topicDefaults(properties),
-                new Balancing(
-                        properties.flag(ServerKey.AUTO_LEADER_REBALANCE_ENABLE),
-                        properties.isGiven(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS)
-                                ? properties.number(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS)
-                                : 0,
-                        properties.number(ServerKey.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE)),
+                balancing(properties),
                 Groups.of(properties),
                 Transactions.of(properties),
                 KvConfig.of(properties),
+                RemoteConfig.of(properties),
                 settings(properties),
                 remarks(properties, roles));
+    }
+
+    private static Balancing balancing(ServerProperties properties) {
+        return new Balancing(
+                properties.flag(ServerKey.AUTO_LEADER_REBALANCE_ENABLE),
+                properties.isGiven(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS)
+                        ? properties.number(ServerKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS)
+                        : 0,
+                properties.number(ServerKey.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE));
     }
 
     private static Replication replication(ServerProperties properties) {

@@ -691,6 +691,52 @@ public enum ServerKey {
             "0",
             ValueCheck.between(0, Short.MAX_VALUE),
             "replicas of __flotilla_kv, at its creation; 0 means 3, or as many as there are brokers until there are 3"),
+    REMOTE_STORAGE_URI(
+            "remote.storage.uri",
+            "",
+            RemoteConfig::uriDefect,
+            "the object store of tiered topics and backups: `s3://BUCKET/PREFIX`, or `file:///DIRECTORY` for an"
+                    + " existing, shared directory; set it alike on all nodes"),
+    REMOTE_STORAGE_ENDPOINT(
+            "remote.storage.endpoint",
+            "",
+            RemoteConfig::endpointDefect,
+            "the URL of an S3-compatible store, addressed in path style; empty for AWS"),
+    REMOTE_STORAGE_REGION(
+            "remote.storage.region",
+            "",
+            ValueCheck.pattern("[A-Za-z0-9-]*"),
+            "the bucket's region; if empty, the AWS SDK finds it; with an endpoint, `AWS_REGION` or us-east-1"),
+    REMOTE_STORAGE_OBJECT_BYTES(
+            "remote.storage.object.bytes",
+            "67108864",
+            ValueCheck.between(1 << 10, 1 << 30),
+            "the size at which a leader uploads records without waiting for local retention"),
+    REMOTE_LOG_MANAGER_TASK_INTERVAL_MS(
+            "remote.log.manager.task.interval.ms",
+            "30000",
+            ValueCheck.between(1, Integer.MAX_VALUE),
+            "how often a leader looks for records to upload or expire"),
+    REMOTE_STORAGE_SWEEP_INTERVAL_MS(
+            "remote.storage.sweep.interval.ms",
+            "3600000",
+            ValueCheck.between(10, Integer.MAX_VALUE),
+            "how often the store is listed, to delete the objects of failed uploads"),
+    REMOTE_STORAGE_CACHE_BYTES(
+            "remote.storage.cache.bytes",
+            "1073741824",
+            ValueCheck.between(1 << 20, 1L << 40),
+            "disk space for downloaded records, in the first writable directory of log.dirs"),
+    BACKUP_INTERVAL_MS(
+            "backup.interval.ms",
+            "60000",
+            ValueCheck.between(0, Integer.MAX_VALUE),
+            "the time between checkpoints in remote.storage.uri; 0 takes none"),
+    BACKUP_RETENTION_MS(
+            "backup.retention.ms",
+            "86400000",
+            ValueCheck.between(0, 1L << 42),
+            "how long a checkpoint is kept, unless it is the newest"),
     CONTROLLED_SHUTDOWN_ENABLE(
             "controlled.shutdown.enable",
             "true",

@@ -198,7 +198,9 @@ public final class ServerProperties {
     }
 
     private static String shown(ServerKey key, String value) {
-        return key.isSecret() ? " is invalid: " : "=" + ErrorMessages.excerpt(value) + ": ";
+        boolean hidden =
+                key.isSecret() || (key.key().startsWith("remote.storage.") && RemoteConfig.mayHoldCredential(value));
+        return hidden ? " is invalid: " : "=" + ErrorMessages.excerpt(value) + ": ";
     }
 
     private void reject(ServerKey key, String problem) {

@@ -12,16 +12,17 @@ import org.jspecify.annotations.Nullable;
  * and their callbacks run on the store's threads, and each caller bounds how many it has in flight.
  *
  * <p>Every request ends within a timeout. It fails with {@link ObjectStoreException}, or with the unchecked exception
- * that its callback threw. A put or delete that has failed may still take effect, even later.
+ * that its callback threw. A put or delete that has failed may still take effect, even later. After a timeout, the
+ * callback may still be running.
  */
 public interface ObjectStore {
-    /** The bytes of a new object. A store may open it several times, and closes each stream. */
+    /** The bytes of a new object. A store may open it several times, expects the same bytes, and closes it. */
     @FunctionalInterface
     interface Content {
         InputStream open() throws IOException;
     }
 
-    /** Consumes a response, and may block. A store calls it again after a broken connection. */
+    /** Consumes a response, and may block. A store calls it again after an IOException. */
     @FunctionalInterface
     interface Reader<T> {
         T read(InputStream bytes) throws IOException;

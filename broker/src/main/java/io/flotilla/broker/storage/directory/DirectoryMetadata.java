@@ -40,7 +40,7 @@ record DirectoryMetadata(
 
     private static final String SET_ASIDE = ".unknown-";
     private static final Set<String> HARMLESS =
-            Set.of(LOCK, "lost+found", "__metadata", "bootstrap.properties", "voters");
+            Set.of(LOCK, "lost+found", "__metadata", "bootstrap.properties", "voters", "remote-cache");
 
     static DirectoryMetadata load(Disk disk, DirectorySettings settings, Executor recovery) {
         disk.syncDirectory(""); // after a crash, a rename may not be durable yet

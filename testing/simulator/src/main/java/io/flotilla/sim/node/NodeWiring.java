@@ -293,7 +293,8 @@ public final class NodeWiring {
                 /* mirrorConverters= */ task -> process.at(node.delays().syncNanos(), task),
                 /* mirrorTasks= */ task -> {}, // they block, so they are not simulated
                 sender -> new ObservedRequestSender(sender, this::onFollowerRequest),
-                listener -> new ObservedPartitionListener(listener, this::dropped));
+                listener -> new ObservedPartitionListener(listener, this::dropped),
+                /* remote= */ Optional.empty());
     }
 
     /**
