@@ -104,7 +104,8 @@ final class ReplicaEngine {
                 base.ports.readers(),
                 base.ports.logFiles(),
                 base.ports.validators(),
-                transactions);
+                transactions,
+                leader -> {});
     }
 
     private static PartitionSettings settings(NodeConfig.Replication replication) {

@@ -82,11 +82,16 @@ public record LogConfig(
         }
     }
 
+    /** The largest segment or remote object under this partition.max.bytes. */
+    public static long segmentBytesMax(long partitionBytesMax) {
+        return Math.max(LIMITED_SEGMENT_BYTES_MIN, partitionBytesMax / LIMITED_SEGMENTS);
+    }
+
     /** This configuration with the topic's overrides. */
     LogConfig with(LogSettings topic) {
         var rules = compaction.with(topic.compaction());
         long spanMs = topic.segmentMs().orElse(segmentMs);
-        long bytesMax = Math.max(LIMITED_SEGMENT_BYTES_MIN, topic.partitionBytesMax() / LIMITED_SEGMENTS);
+        long bytesMax = segmentBytesMax(topic.partitionBytesMax());
         var merged = new LogConfig(
                 (int) Math.min(topic.segmentBytes().orElse(segmentBytes), bytesMax),
                 indexIntervalBytes,

@@ -118,6 +118,11 @@ public final class PartitionLog {
         return !indexFiles.isEmpty() && shareRetention.excessBytes() > 0;
     }
 
+    /** Any thread. */
+    public LogConfig config() {
+        return config;
+    }
+
     public TimestampBounds timestampBounds() {
         return config.timestamps();
     }
@@ -134,8 +139,11 @@ public final class PartitionLog {
 
     /** As {@link #retentionStartOffset}, if all records below {@code end} were committed and finished. */
     public long retentionStartIfFinished(long end, long nowMs) {
+        return retentionStartIfFinished(view, end, nowMs);
+    }
+
+    public long retentionStartIfFinished(LogView now, long end, long nowMs) {
         var limits = config;
-        var now = view;
         return limits.compaction().policy().deletes()
                 ? Math.max(
                         shareRetention.startForSpace(now, end),

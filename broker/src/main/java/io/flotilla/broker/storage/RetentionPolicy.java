@@ -40,7 +40,7 @@ public record RetentionPolicy(long ms, long bytes, long deleteDelayMs) {
         for (var segment : segments) {
             boolean tooMuch = excess >= segment.sizeBytes();
             boolean empty = segment.sizeBytes() == 0;
-            if (empty || segment.nextOffset() > highWatermark || !(tooMuch || isExpired(segment, nowMs))) {
+            if (empty || segment.nextOffset() > highWatermark || !(tooMuch || isExpired(segment.newestMs(), nowMs))) {
                 return start;
             }
             excess -= segment.sizeBytes();
@@ -49,7 +49,7 @@ public record RetentionPolicy(long ms, long bytes, long deleteDelayMs) {
         return start;
     }
 
-    private boolean isExpired(SegmentExtent segment, long nowMs) {
-        return ms != UNLIMITED && segment.newestMs() >= 0 && nowMs - segment.newestMs() > ms;
+    public boolean isExpired(long newestMs, long nowMs) {
+        return ms != UNLIMITED && newestMs >= 0 && nowMs - newestMs > ms;
     }
 }

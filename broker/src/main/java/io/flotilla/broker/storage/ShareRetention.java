@@ -9,6 +9,7 @@ import io.flotilla.model.image.Queues;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A log's {@code retention.share.groups} and {@code partition.max.bytes}, and what those groups are known to have
@@ -25,6 +26,11 @@ public final class ShareRetention {
 
     /** All offsets if there are no groups. Otherwise only committed ones. */
     private volatile FinishedOffsets finished = FinishedOffsets.ALL;
+
+    /** Null unless the log is tiered. */
+    private volatile @Nullable Remote remote;
+
+    private record Remote(long endOffset, long sizeBytes) {}
 
     /**
      * The committed state of one group.
@@ -100,8 +106,22 @@ public final class ShareRetention {
         return bytesMax;
     }
 
+    /** Records how much of the log is in remote storage. */
+    public void setRemote(boolean tiered, long endOffset, long sizeBytes) {
+        remote = tiered ? new Remote(endOffset, sizeBytes) : null;
+    }
+
+    /** The size that {@link #bytesMax} limits, which includes remote storage. */
+    public long sizeBytes() {
+        Remote uploaded = remote;
+        LogView view = log.view();
+        return uploaded == null || uploaded.sizeBytes() == 0
+                ? view.sizeBytes()
+                : uploaded.sizeBytes() + view.estimateBytesFrom(uploaded.endOffset());
+    }
+
     public boolean isFull() {
-        return bytesMax != Long.MAX_VALUE && log.view().sizeBytes() >= bytesMax;
+        return bytesMax != Long.MAX_VALUE && sizeBytes() >= bytesMax;
     }
 
     /**
@@ -109,7 +129,7 @@ public final class ShareRetention {
      * full queue and its full dead-letter topic would wait for each other.
      */
     public boolean isFullFor(CallContext caller) {
-        return isFull() && (!isRedrive(caller) || log.view().sizeBytes() - bytesMax >= bytesMax / 4);
+        return isFull() && (!isRedrive(caller) || sizeBytes() - bytesMax >= bytesMax / 4);
     }
 
     private static boolean isRedrive(CallContext caller) {
@@ -117,10 +137,10 @@ public final class ShareRetention {
                 && caller.clientId().equals(Queues.REDRIVE_CLIENT_ID);
     }
 
-    /** Whether the cleaner may remove finished records that follow an unfinished one. */
+    /** Whether the cleaner may remove finished records that follow an unfinished one. Objects are never cleaned. */
     public boolean cleansFinished() {
         var policy = log.compaction().config().compaction().policy();
-        return !groups.isEmpty() && policy.deletes() && !policy.compacts();
+        return !groups.isEmpty() && policy.deletes() && !policy.compacts() && remote == null;
     }
 
     /** If positive, how many bytes of finished records the cleaner should remove. Depends on no clock. */

@@ -2,6 +2,7 @@ package io.flotilla.cli.node;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.broker.remote.format.RemoteObjectDump;
 import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;
 import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.broker.storage.dump.DumpEntry;
@@ -20,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -35,6 +37,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Dump or verify the files of a log directory. Read-only; the broker may be running.",
             "Supported files: " + LogDump.KNOWN_FILES + ".",
+            "Also reads local copies of tiered objects: *" + RemoteObjectDump.SUFFIX + ".",
             "Exits with 1 if corruption is found."
         },
         mixinStandardHelpOptions = true)
@@ -101,6 +104,8 @@ public final class DumpLogCommand implements Callable<Integer> {
         }
         if (Files.isDirectory(path)) {
             dumpDirectory(path);
+        } else if (isObject(path)) {
+            show(path);
         } else if (!LogDump.supports(name(path))) {
             throw new CommandFailure(path + " is not a supported file type; expected " + LogDump.KNOWN_FILES);
         } else if (verify) {
@@ -127,9 +132,7 @@ public final class DumpLogCommand implements Callable<Integer> {
         if (logs.isEmpty() && filesOf(folder).isEmpty()) {
             throw new CommandFailure(folder + " is neither a partition directory nor a log directory");
         }
-        if (!verify) {
-            filesOf(folder).forEach(this::show);
-        }
+        filesOf(folder).stream().filter(file -> !verify || isObject(file)).forEach(this::show);
         for (Path log : logs) {
             dumpDirectory(log);
         }
@@ -137,7 +140,7 @@ public final class DumpLogCommand implements Callable<Integer> {
 
     private static List<Path> filesOf(Path folder) {
         return children(folder).stream()
-                .filter(child -> Files.isRegularFile(child) && LogDump.supports(name(child)))
+                .filter(child -> Files.isRegularFile(child) && (LogDump.supports(name(child)) || isObject(child)))
                 .toList();
     }
 
@@ -147,6 +150,10 @@ public final class DumpLogCommand implements Callable<Integer> {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot list " + ErrorMessages.describe(e), e);
         }
+    }
+
+    private static boolean isObject(Path file) {
+        return name(file).endsWith(RemoteObjectDump.SUFFIX);
     }
 
     private static String name(Path path) {
@@ -161,7 +168,10 @@ public final class DumpLogCommand implements Callable<Integer> {
         if (format == Format.TEXT) {
             out().println("# " + file);
         }
-        String defect = new LogDump(FileDisk.readOnly(folder), deep, entry -> print(file, entry)).dump(name(file));
+        Consumer<DumpEntry> entries = verify ? entry -> {} : entry -> print(file, entry);
+        String defect = isObject(file)
+                ? RemoteObjectDump.dump(FileDisk.readOnly(folder), name(file), deep, entries)
+                : new LogDump(FileDisk.readOnly(folder), deep, entries).dump(name(file));
         if (defect != null) {
             damaged = true;
             print(file, new DumpEntry("DAMAGED", Map.of("defect", defect)));

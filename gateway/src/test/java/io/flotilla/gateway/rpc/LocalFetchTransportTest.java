@@ -235,7 +235,8 @@ class LocalFetchTransportTest implements FetchTransport.StreamListener, LastCont
                 readers,
                 disk,
                 new Validators(disk),
-                null);
+                null,
+                leader -> {});
         var partition = new Partition(
                 new PartitionConfig(
                         new PartitionId(ConsumeFixture.TOPIC_ID, 0),

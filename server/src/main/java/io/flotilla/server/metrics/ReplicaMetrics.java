@@ -85,7 +85,9 @@ public final class ReplicaMetrics implements MetricGroup {
         for (Partition replica : replicas.all()) {
             long bytesMax = replica.log().shareRetention().bytesMax();
             if (bytesMax != Long.MAX_VALUE && replica.status().role() == Role.LEADER) {
-                double ratio = bytesMax == 0 ? 1 : (double) replica.log().view().sizeBytes() / bytesMax;
+                double ratio = bytesMax == 0
+                        ? 1
+                        : (double) replica.log().shareRetention().sizeBytes() / bytesMax;
                 now.topics()
                         .withId(replica.id().topic())
                         .ifPresent(topic -> fullest.merge(topic.name(), ratio, Math::max));

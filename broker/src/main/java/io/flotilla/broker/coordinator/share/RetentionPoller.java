@@ -131,7 +131,7 @@ public final class RetentionPoller {
         Poll(Partition replica, int pagesMax) {
             this.replica = replica;
             this.pagesMax = pagesMax;
-            this.logStart = replica.log().view().logStart();
+            this.logStart = replica.deletedEnd();
             this.groups = replica.log().shareRetention().groups();
             this.pauseNanos = needsPages(replica) ? 0 : PAUSE_NANOS;
         }
@@ -165,7 +165,7 @@ public final class RetentionPoller {
 
         private void complete(FinishedOffsets finished) {
             // A log that starts lower after a truncation has records that the coordinators were not asked about.
-            replica.onFinished(replica.log().view().logStart() < logStart ? FinishedOffsets.NONE : finished, progress);
+            replica.onFinished(replica.deletedEnd() < logStart ? FinishedOffsets.NONE : finished, progress);
             loop.after(pauseNanos, () -> polled.remove(replica));
             inFlight--;
             startQueued();

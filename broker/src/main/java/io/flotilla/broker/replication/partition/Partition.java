@@ -13,6 +13,7 @@ import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.context.ReplicaRole;
+import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.partition.follower.FollowerAssignment;
 import io.flotilla.broker.replication.partition.follower.FollowerReplica;
 import io.flotilla.broker.replication.partition.leader.LeaderReplica;
@@ -180,6 +181,12 @@ public final class Partition implements FollowerPartition {
         return context.log();
     }
 
+    /** No record below this offset remains, locally or in remote storage; 0 while that is unknown. Any thread. */
+    public long deletedEnd() {
+        long localStart = log().view().logStart(); // first: it follows the manifest
+        return Math.max(0, context.tiered().logStart(localStart));
+    }
+
     /** The error for a write of this kind, if the log directory has too little space for it. Any thread. */
     public Optional<FlotillaError> checkSpace(SpaceUse use) {
         return context.space().hasRoomFor(use, 0)
@@ -221,6 +228,8 @@ public final class Partition implements FollowerPartition {
         if (committed.leaderEpoch() == role.leaderEpoch()) { // one LeaderState per epoch: it tracks followers
             if (role instanceof LeaderReplica leader) {
                 guard(() -> leader.onMetadata(committed));
+            } else if (role instanceof UncleanLeader leader) {
+                guard(() -> leader.onMetadata(committed));
             }
             return;
         }
@@ -231,18 +240,29 @@ public final class Partition implements FollowerPartition {
             return;
         }
         guard(() -> {
-            LeaderStart start = new LeaderStart(
-                    context.services().brokerId(),
-                    ownBrokerEpoch,
-                    log().logEnd(),
-                    context.reportedOffset(),
-                    role.highWatermark());
-            role.end();
-            role = new LeaderReplica(
-                    context,
-                    new LeaderState(start, committed, context.settings().isr(), context.nowNanos()));
-            context.markDirty();
+            if (UncleanLeader.isNeeded(context)) {
+                role.end();
+                role = new UncleanLeader(
+                        context, committed, role.highWatermark(), latest -> lead(latest, ownBrokerEpoch));
+                context.markDirty();
+            } else {
+                lead(committed, ownBrokerEpoch);
+            }
         });
+    }
+
+    private ReplicaRole lead(CommittedPartition committed, long ownBrokerEpoch) {
+        LeaderStart start = new LeaderStart(
+                context.services().brokerId(),
+                ownBrokerEpoch,
+                log().logEnd(),
+                context.reportedOffset(),
+                role.highWatermark());
+        role.end();
+        role = new LeaderReplica(
+                context, new LeaderState(start, committed, context.settings().isr(), context.nowNanos()));
+        context.markDirty();
+        return role;
     }
 
     /** Applies metadata that names another leader, or none. An older leader epoch is ignored. */
@@ -298,6 +318,7 @@ public final class Partition implements FollowerPartition {
         execute(() -> {
             boolean durabilityChanged = bounds.durability() != context.durability();
             context.configure(bounds);
+            publishCommittedLog();
             if (durabilityChanged) { // changes the reported offset, and whether an fsync is due
                 guard(() -> role.onSynced(context.nowNanos()));
                 context.markDirty();
@@ -484,6 +505,10 @@ public final class Partition implements FollowerPartition {
             return false;
         }
         log().view().loadAppendTimes(context.services().clock().wallMs());
+        TieredLeader tiered = context.tieredLeader();
+        if (tiered != null) {
+            return tiered.exceedsRetention();
+        }
         return log().retentionStartIfFinished(
                                 seen.highWatermark(), context.services().clock().expiryMs())
                 > seen.logStart();
@@ -493,7 +518,12 @@ public final class Partition implements FollowerPartition {
     public void onFinished(FinishedOffsets finished, List<ShareRetention.Progress> progress) {
         dispatch(current -> {
             if (!isTerminated() && log().corruption() == null) {
-                log().shareRetention().update(finished, progress, current.leaderEpoch(), current.highWatermark());
+                // The local log lacks the epochs of remote records, which show what a group has not scanned.
+                long end = context.tiered().isLoading() ? 0 : current.highWatermark();
+                for (ShareRetention.Progress group : progress) {
+                    end = Math.min(end, context.tiered().firstOffsetAfter(group.scannedEpoch()));
+                }
+                log().shareRetention().update(finished, progress, current.leaderEpoch(), end);
                 current.deleteOldSegments();
                 log().rollIfFull();
                 context.markDirty();
@@ -639,6 +669,7 @@ public final class Partition implements FollowerPartition {
 
     private void publishCommittedLog() {
         maybeEndFirstAppend();
+        context.updateTiering(role instanceof LeaderReplica || role instanceof UncleanLeader ? role : null);
         if (role instanceof LeaderReplica && !isPaused()) {
             publisher().publish(log(), role.highWatermark(), role.leaderEpoch());
         } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && !isPaused()) {

@@ -84,7 +84,7 @@ final class ReadOnlyReplica implements ReplicaRole {
 
     private void read(DelayedFetch fetch) {
         FetchParams params = fetch.params();
-        CommittedLog log = CommittedLog.of(context.log(), readableEnd(), leaderEpoch);
+        CommittedLog log = CommittedLog.of(context.log(), readableEnd(), leaderEpoch, context.tiered());
         DiskRead.start(context, params.offset(), fetch.readClass(), () -> log.slice(params), read -> {
             if (!fetch.cancelled()) {
                 onRead(params, log, read, fetch.callback());
@@ -130,8 +130,8 @@ final class ReadOnlyReplica implements ReplicaRole {
             callback.onResult(() -> start);
         } else if (params.spec() == OffsetSpec.TIMESTAMP) {
             LogView view = view();
-            long upper =
-                    CommittedLog.of(context.log(), readableEnd(), leaderEpoch).readableEnd(params.readCommitted());
+            long upper = CommittedLog.of(context.log(), readableEnd(), leaderEpoch, context.tiered())
+                    .readableEnd(params.readCommitted());
             LeaderEpochCache epochs = context.log().epochs().copy();
             callback.onResult(() -> view.findByTimestamp(params.timestampMs(), upper)
                     .map(found -> new OffsetSearchResult(

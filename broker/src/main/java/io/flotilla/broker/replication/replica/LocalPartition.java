@@ -3,6 +3,7 @@ package io.flotilla.broker.replication.replica;
 import io.flotilla.broker.replication.isr.CommittedPartition;
 import io.flotilla.broker.replication.isr.ReplicaView;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
+import io.flotilla.broker.replication.partition.context.TieringConfig;
 import io.flotilla.broker.replication.partition.follower.FollowerAssignment;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topic the topic name
  * @param compression null if batches keep their producer's codec
+ * @param tiering null unless the topic is tiered
  * @param brokerEpochs the broker epoch of each replica, in replica order; -1 for an unregistered broker
  */
 public record LocalPartition(
@@ -28,6 +30,7 @@ public record LocalPartition(
         TopicSettings settings,
         @Nullable CodecLevel compression,
         boolean mirrored,
+        @Nullable TieringConfig tiering,
         PartitionState state,
         List<Long> brokerEpochs) {
     private static final long NOT_REGISTERED = -1;
@@ -42,6 +45,7 @@ public record LocalPartition(
             TopicSettings settings,
             @Nullable CodecLevel compression,
             boolean mirrored,
+            @Nullable TieringConfig tiering,
             PartitionState state,
             BrokersImage brokers) {
         List<Long> epochs = new ArrayList<>(state.replicas().size());
@@ -50,7 +54,7 @@ public record LocalPartition(
                     .map(BrokerRegistration::epoch)
                     .orElse(NOT_REGISTERED));
         }
-        return new LocalPartition(id, topic, settings, compression, mirrored, state, epochs);
+        return new LocalPartition(id, topic, settings, compression, mirrored, tiering, state, epochs);
     }
 
     /** The state passed to the leader. */
@@ -95,7 +99,7 @@ public record LocalPartition(
 
     PartitionTopicConfig bounds() {
         return new PartitionTopicConfig(
-                settings.durability(), settings.maxMessageBytes(), settings.log(), compression, mirrored);
+                settings.durability(), settings.maxMessageBytes(), settings.log(), compression, mirrored, tiering);
     }
 
     /** Whether a leader election may still rely on the broker's log. */

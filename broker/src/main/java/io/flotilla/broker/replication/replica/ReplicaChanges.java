@@ -1,6 +1,7 @@
 package io.flotilla.broker.replication.replica;
 
 import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.replication.partition.context.TieringConfig;
 import io.flotilla.broker.replication.replica.ReplicaChange.Abandon;
 import io.flotilla.broker.replication.replica.ReplicaChange.AwaitLeader;
 import io.flotilla.broker.replication.replica.ReplicaChange.BecomeFollower;
@@ -176,6 +177,7 @@ public final class ReplicaChanges {
                         settings,
                         side.compression.orElse(null),
                         topic.isMirrored(),
+                        TieringConfig.of(topic, number),
                         state,
                         side.brokers));
     }

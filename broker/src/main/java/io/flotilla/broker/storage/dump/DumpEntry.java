@@ -15,12 +15,12 @@ public record DumpEntry(String kind, Map<String, Object> fields) {
         fields = Collections.unmodifiableMap(new LinkedHashMap<>(fields));
     }
 
-    static DumpEntry of(String kind) {
+    public static DumpEntry of(String kind) {
         return new DumpEntry(kind, Map.of());
     }
 
     /** A copy with one more field. */
-    DumpEntry with(String name, Object value) {
+    public DumpEntry with(String name, Object value) {
         var more = new LinkedHashMap<>(fields);
         more.put(name, value);
         return new DumpEntry(kind, more);

@@ -71,7 +71,7 @@ public final class LogDump {
         String name = path.substring(path.lastIndexOf('/') + 1);
         OptionalLong base = LogFileNames.parseOffset(name, LogFileNames.SEGMENT);
         if (base.isPresent()) {
-            return segments.dump(path, base.getAsLong());
+            return segments.dump(path, base.getAsLong(), Long.MAX_VALUE);
         }
         if (LogFileNames.parseOffset(name, LogFileNames.INDEX).isPresent()) {
             return checked(path, this::index);

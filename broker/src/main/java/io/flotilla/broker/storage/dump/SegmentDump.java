@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Validates and dumps the batches of a segment, optionally with their records. */
-final class SegmentDump {
+public final class SegmentDump {
     private final Disk disk;
     private final boolean deep;
     private final Consumer<DumpEntry> out;
@@ -24,18 +24,21 @@ final class SegmentDump {
     /** The last record parse error in the current segment. */
     private @Nullable String unreadable;
 
-    SegmentDump(Disk disk, boolean deep, Consumer<DumpEntry> out) {
+    public SegmentDump(Disk disk, boolean deep, Consumer<DumpEntry> out) {
         this.disk = disk;
         this.deep = deep;
         this.out = out;
     }
 
-    @Nullable
-    String dump(String path, long baseOffset) {
+    /** Reads at most {@code bytesMax}. Returns a description of any corruption, or null. */
+    public @Nullable String dump(String path, long baseOffset, long bytesMax) {
         unreadable = null;
         try (var file = disk.open(path)) {
             var scan = new SegmentScan(file, 0, baseOffset, 0);
-            var defect = scan.run(batch -> dump(scan.position(), batch));
+            var defect = scan.runWhile(bytes -> true, batch -> {
+                dump(scan.position(), batch);
+                return scan.position() + batch.sizeBytes() < bytesMax;
+            });
             return defect == null
                     ? unreadable
                     : disk.name() + "/" + path + " at byte " + scan.position() + " of " + file.size() + ", offset "

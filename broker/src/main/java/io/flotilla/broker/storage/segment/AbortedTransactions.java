@@ -18,6 +18,15 @@ public final class AbortedTransactions {
         byProducer.computeIfAbsent(producerId, id -> new TreeMap<>()).put(markerOffset, firstOffset);
     }
 
+    /** Receives one aborted transaction. */
+    public interface Visitor {
+        void accept(long producerId, long firstOffset, long markerOffset);
+    }
+
+    public void forEach(Visitor visitor) {
+        byProducer.forEach((id, aborts) -> aborts.forEach((marker, first) -> visitor.accept(id, first, marker)));
+    }
+
     public boolean isEmpty() {
         return byProducer.isEmpty();
     }

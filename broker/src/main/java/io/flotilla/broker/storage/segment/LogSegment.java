@@ -206,7 +206,7 @@ public final class LogSegment {
     }
 
     /** The producer's timestamp capped at the append time, or the append time if the timestamp is not positive. */
-    private static long capped(long timestampMs, long appendTimeMs) {
+    public static long capped(long timestampMs, long appendTimeMs) {
         return timestampMs > 0 ? Math.min(timestampMs, appendTimeMs) : appendTimeMs;
     }
 

@@ -165,13 +165,22 @@ public final class LogView {
 
     /** Whether at most this many bytes follow the offset, if its segment's records are of one size. Does no I/O. */
     boolean isNearEnd(long offset, long bytesMax) {
+        return estimateBytesFrom(offset, bytesMax) <= bytesMax;
+    }
+
+    /** The bytes that follow the offset, if its segment's records are of one size. Does no I/O. */
+    public long estimateBytesFrom(long offset) {
+        return offset >= logEnd ? 0 : estimateBytesFrom(Math.max(offset, logStart), Long.MAX_VALUE);
+    }
+
+    private long estimateBytesFrom(long offset, long bytesMax) {
         int i = segmentAt(offset);
         long next = i + 1 < segments.length ? segments[i + 1].baseOffset() : logEnd;
         long bytes = bytesOf(i) * (next - offset) / Math.max(1, next - segments[i].baseOffset());
         while (++i < segments.length && bytes <= bytesMax) {
             bytes += bytesOf(i);
         }
-        return bytes <= bytesMax;
+        return bytes;
     }
 
     /** Whether a later view of the partition still has this offset, in the same file and untruncated. */

@@ -7,6 +7,7 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.KafkaBatch;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import java.util.zip.Checksum;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,7 @@ public final class SliceCursor {
     private final CRC32C crc = new CRC32C();
     private final BatchView batch;
     private int readBytes = WINDOW_BYTES;
+    private @Nullable Checksum digest;
 
     /** Positions in the slice: of the window's first byte, of the current batch, and after that batch. */
     private int windowStart;
@@ -85,6 +87,11 @@ public final class SliceCursor {
 
     public LogSlice slice() {
         return slice;
+    }
+
+    /** Adds every byte that is read to the checksum: the whole slice, in order, if each batch is verified. */
+    public void digestTo(Checksum checksum) {
+        digest = checksum;
     }
 
     /** Moves before the batch that has this position in the slice, and this base offset. */
@@ -213,6 +220,9 @@ public final class SliceCursor {
         windowStart = position;
         int limit = Math.min(WINDOW_BYTES, Math.max(readBytes, length + HEADERS_BYTES));
         bytes.limit(kept + slice.read(position + kept, window.range(kept, limit)));
+        if (digest != null) {
+            digest.update(window.range(kept, bytes.limit()));
+        }
     }
 
     private boolean isInWindow(int position, int length) {

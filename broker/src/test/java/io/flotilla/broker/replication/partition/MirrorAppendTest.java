@@ -177,7 +177,7 @@ class MirrorAppendTest {
 
     private void configure(boolean mirrored, Map<String, String> configs) {
         leader.partition.configure(
-                new PartitionTopicConfig(Durability.SYNCED, 1_000, LogSettings.of(configs), null, mirrored));
+                new PartitionTopicConfig(Durability.SYNCED, 1_000, LogSettings.of(configs), null, mirrored, null));
         leader.settle();
     }
 

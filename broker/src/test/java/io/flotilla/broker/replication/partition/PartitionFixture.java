@@ -121,7 +121,8 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 readers,
                 logFiles::add,
                 new Validators(validations::add, largeValidations::add, compressors),
-                transactions);
+                transactions,
+                leader -> {});
         PartitionConfig config = new PartitionConfig(
                 new PartitionId(new TopicId(new UUID(1, 1)), 0),
                 storage.log(),

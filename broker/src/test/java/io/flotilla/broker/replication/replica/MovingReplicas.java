@@ -138,7 +138,8 @@ final class MovingReplicas {
                     new LogReaders(Runnable::run, loop),
                     tasks::add,
                     new Validators(Runnable::run),
-                    new RecordingTransactionClient());
+                    new RecordingTransactionClient(),
+                    leader -> {});
         }
 
         /** Runs all queued tasks, but no round of the mover. */

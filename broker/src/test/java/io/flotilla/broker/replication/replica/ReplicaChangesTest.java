@@ -217,6 +217,7 @@ class ReplicaChangesTest {
                         TopicSettings.of(Map.of("min.insync.replicas", "1")),
                         null,
                         false,
+                        null,
                         led(1, 5, 9),
                         List.of(1L, 2L, 3L))));
     }
@@ -272,12 +273,13 @@ class ReplicaChangesTest {
                 DEFAULTS,
                 null,
                 false,
+                null,
                 state,
                 state.replicaIds().stream().map(Integer::longValue).toList());
     }
 
     private static LocalPartition withEpochs(PartitionState state, Long... epochs) {
-        return new LocalPartition(ORDERS_0, "orders", DEFAULTS, null, false, state, List.of(epochs));
+        return new LocalPartition(ORDERS_0, "orders", DEFAULTS, null, false, null, state, List.of(epochs));
     }
 
     private static LeaderAddress leader(int id, long epoch) {

@@ -161,7 +161,8 @@ class ReplicaManagerTest {
                     new LogReaders(Runnable::run, loop),
                     diskTasks::add,
                     new Validators(Runnable::run),
-                    new RecordingTransactionClient());
+                    new RecordingTransactionClient(),
+                    leader -> {});
         }
 
         void settle() {

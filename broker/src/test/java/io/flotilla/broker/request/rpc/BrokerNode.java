@@ -132,7 +132,8 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 logReaders,
                 flushing,
                 new Validators(Runnable::run),
-                new RecordingTransactionClient());
+                new RecordingTransactionClient(),
+                leader -> {});
         this.partition = new Partition(
                 new PartitionConfig(
                         TwoBrokers.PARTITION,

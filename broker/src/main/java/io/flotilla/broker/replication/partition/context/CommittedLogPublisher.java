@@ -1,6 +1,7 @@
 package io.flotilla.broker.replication.partition.context;
 
 import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.segment.LogView;
 import java.util.LinkedHashSet;
@@ -9,9 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes a replica's committed log to other threads, and notifies them when its high watermark, log start offset or
- * leader epoch changes. A reader that calls {@link #watch} before {@link #current} misses no change. Only the
- * partition's loop publishes.
+ * Publishes a replica's committed log to other threads, and notifies them when its high watermark, log start offset,
+ * manifest or leader epoch changes. A reader that calls {@link #watch} before {@link #current} misses no change. Only
+ * the partition's loop publishes.
  */
 public final class CommittedLogPublisher {
     private volatile @Nullable CommittedLog current;
@@ -20,6 +21,17 @@ public final class CommittedLogPublisher {
 
     /** Null if there are none. Written under the lock. */
     private volatile @Nullable Set<Consumer<CommittedLogPublisher>> watchers;
+
+    private volatile TieredLog tiered = TieredLog.NONE;
+
+    /** In every role. Any thread. */
+    public TieredLog tiered() {
+        return tiered;
+    }
+
+    void setTiered(TieredLog updated) {
+        tiered = updated;
+    }
 
     /** Null unless this replica leads and its log is readable. Any thread. */
     public @Nullable CommittedLog current() {
@@ -55,10 +67,10 @@ public final class CommittedLogPublisher {
         CommittedLog last = current;
         if (last == null || differs(last, view, highWatermark, leaderEpoch)) {
             ofFollower = null;
-            current = CommittedLog.of(log, highWatermark, leaderEpoch);
+            current = CommittedLog.of(log, highWatermark, leaderEpoch, tiered);
             notifyWatchers();
         } else if (last.view() != view) {
-            current = CommittedLog.of(log, highWatermark, leaderEpoch);
+            current = CommittedLog.of(log, highWatermark, leaderEpoch, tiered);
         }
     }
 
@@ -68,16 +80,17 @@ public final class CommittedLogPublisher {
         CommittedLog last = ofFollower;
         if (last == null || differs(last, view, highWatermark, leaderEpoch)) {
             current = null;
-            ofFollower = CommittedLog.of(log, highWatermark, leaderEpoch);
+            ofFollower = CommittedLog.of(log, highWatermark, leaderEpoch, tiered);
             notifyWatchers();
         } else if (last.view() != view) {
-            ofFollower = CommittedLog.of(log, highWatermark, leaderEpoch);
+            ofFollower = CommittedLog.of(log, highWatermark, leaderEpoch, tiered);
         }
     }
 
-    private static boolean differs(CommittedLog last, LogView view, long highWatermark, int leaderEpoch) {
+    private boolean differs(CommittedLog last, LogView view, long highWatermark, int leaderEpoch) {
         return last.highWatermark() != highWatermark
                 || last.leaderEpoch() != leaderEpoch
+                || !last.tiered().equals(tiered)
                 || last.view().logStart() != view.logStart();
     }
 

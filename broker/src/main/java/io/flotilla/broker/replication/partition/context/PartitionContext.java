@@ -3,6 +3,7 @@ package io.flotilla.broker.replication.partition.context;
 import io.flotilla.broker.loop.Loop;
 import io.flotilla.broker.loop.LoopMember;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.AppendedRange;
 import io.flotilla.broker.storage.Flusher;
 import io.flotilla.broker.storage.PartitionLog;
@@ -11,6 +12,8 @@ import io.flotilla.broker.storage.directory.OpenLog;
 import io.flotilla.broker.storage.truncation.FollowerLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.ManifestId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -39,6 +42,7 @@ public final class PartitionContext {
     private final LogWriter writer;
     private final CommittedLogPublisher publisher = new CommittedLogPublisher();
     private PartitionTopicConfig topicConfig;
+    private volatile @Nullable TieredLeader tieredLeader;
 
     /**
      * @param member the partition's loop callbacks
@@ -70,6 +74,7 @@ public final class PartitionContext {
         this.writer = writer;
         this.topicConfig = topicConfig;
         log.configure(topicConfig.log());
+        updateTiering(null);
     }
 
     public PartitionId id() {
@@ -86,6 +91,7 @@ public final class PartitionContext {
         log = moved.log();
         flusher = moved.flusher();
         space = moved.space();
+        updateRemoteBytes();
         log.configure(topicConfig.log());
     }
 
@@ -147,6 +153,60 @@ public final class PartitionContext {
     public void configure(PartitionTopicConfig updated) {
         topicConfig = updated;
         log.configure(updated.log());
+    }
+
+    /** Any thread. */
+    public TieredLog tiered() {
+        return publisher.tiered();
+    }
+
+    /** Null unless this replica leads a tiered partition. Any thread. */
+    public @Nullable TieredLeader tieredLeader() {
+        return tieredLeader;
+    }
+
+    /**
+     * Follows a change of the role or of the topic's tiering.
+     *
+     * @param leader the current role, if it leads
+     */
+    public void updateTiering(@Nullable ReplicaRole leader) {
+        TieringConfig config = topicConfig.tiering();
+        if (tieredLeader != null) {
+            tieredLeader.update(leader, config);
+            if (!tieredLeader.isEnded()) {
+                return;
+            }
+            tieredLeader = null;
+        }
+        if (config == null) {
+            if (tiered().isTiered()) {
+                setTiered(TieredLog.NONE);
+            }
+        } else if (leader != null || !tiered().isLoading()) {
+            ManifestId manifest = ManifestId.newBuilder()
+                    .setTopicId(Ids.bytes(id.topic()))
+                    .setPartition(id.partition())
+                    .setTieredRevision(config.revision())
+                    .build();
+            setTiered(new TieredLog(manifest, null));
+            if (leader != null) {
+                tieredLeader = new TieredLeader(this, leader, manifest, config);
+                tieredLeader.notifyTask();
+            }
+        }
+    }
+
+    void setTiered(TieredLog tiered) {
+        publisher.setTiered(tiered);
+        updateRemoteBytes();
+    }
+
+    private void updateRemoteBytes() {
+        TieredLog tiered = tiered();
+        log.shareRetention()
+                .setRemote(
+                        tiered.isTiered(), tiered.endOffset(), tiered.manifest().getSizeBytes());
     }
 
     public Durability durability() {

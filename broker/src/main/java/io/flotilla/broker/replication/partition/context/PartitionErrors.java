@@ -254,6 +254,20 @@ public final class PartitionErrors {
                         + " or higher. They will catch up; retry to confirm");
     }
 
+    public FlotillaError manifestDeletionTimedOut(long offset) {
+        return FlotillaError.unknown(
+                ErrorCode.REQUEST_TIMED_OUT,
+                "the manifest of tiered partition " + partition + " did not record the deletion below " + offset
+                        + " in time. The leader keeps trying; retry to confirm");
+    }
+
+    public FlotillaError comparingWithManifest() {
+        return notApplied(
+                        ErrorCode.LEADER_NOT_AVAILABLE,
+                        "the leader of partition " + partition + " is comparing its log with remote storage")
+                .withRetryAfterMs(SHORT_BACKOFF_MS);
+    }
+
     public FlotillaError deletionInterrupted(long offset, int leaderEpoch) {
         return FlotillaError.unknown(
                 ErrorCode.NOT_LEADER_OR_FOLLOWER,

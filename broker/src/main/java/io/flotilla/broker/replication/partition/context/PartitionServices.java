@@ -8,6 +8,7 @@ import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.time.Clock;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * The broker-wide services that all partitions share.
@@ -18,6 +19,7 @@ import java.util.concurrent.Executor;
  * @param logFiles runs blocking segment deletion; never a loop
  * @param validators validate compressed and large requests; never a loop
  * @param transactions calls transaction coordinators
+ * @param tiering notified when a tiered leader starts, ends or has work; must not block
  */
 public record PartitionServices(
         int brokerId,
@@ -33,4 +35,5 @@ public record PartitionServices(
         LogReaders readers,
         Executor logFiles,
         Validators validators,
-        TransactionClient transactions) {}
+        TransactionClient transactions,
+        Consumer<TieredLeader> tiering) {}

@@ -13,16 +13,18 @@ import org.jspecify.annotations.Nullable;
  * @param log segment and retention settings
  * @param compression what the leader recompresses batches to; null if they keep their producer's codec
  * @param mirrored whether only a mirror may append
+ * @param tiering null unless the topic is tiered
  */
 public record PartitionTopicConfig(
         Durability durability,
         int maxMessageBytes,
         LogSettings log,
         @Nullable CodecLevel compression,
-        boolean mirrored) {
+        boolean mirrored,
+        @Nullable TieringConfig tiering) {
     public PartitionTopicConfig(
             Durability durability, int maxMessageBytes, LogSettings log, @Nullable CodecLevel compression) {
-        this(durability, maxMessageBytes, log, compression, false);
+        this(durability, maxMessageBytes, log, compression, false, null);
     }
 
     public PartitionTopicConfig(Durability durability, int maxMessageBytes, LogSettings log) {

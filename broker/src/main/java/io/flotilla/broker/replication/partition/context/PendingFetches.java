@@ -92,7 +92,7 @@ public final class PendingFetches {
     private boolean tryComplete(DelayedFetch fetch, long highWatermark, int leaderEpoch, boolean expired) {
         FetchParams params = fetch.params();
         int bytesMax = Math.min(params.maxBytes(), params.maxBatchBytes());
-        CommittedLog log = CommittedLog.of(context.log(), highWatermark, leaderEpoch);
+        CommittedLog log = CommittedLog.of(context.log(), highWatermark, leaderEpoch, context.tiered());
         if (reads.containsKey(fetch)) {
             return false;
         }

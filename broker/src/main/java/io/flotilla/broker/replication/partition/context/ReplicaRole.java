@@ -12,6 +12,7 @@ import io.flotilla.broker.replication.partition.request.EpochEndResult;
 import io.flotilla.broker.replication.partition.request.OffsetSearch;
 import io.flotilla.broker.replication.partition.request.OffsetSearchParams;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.FlotillaError;
@@ -64,6 +65,9 @@ public interface ReplicaRole {
 
     /** Enforces retention by time and size. */
     default void deleteOldSegments() {}
+
+    /** Called on a tiered partition's leader when its manifest was opened or has changed. */
+    default void onManifest(TieredLog tiered) {}
 
     default void onReplicaRequest(FollowerStream from, ReplicaRequest request, ReplicaResponseCallback callback) {
         request.reject(callback, unavailableError());

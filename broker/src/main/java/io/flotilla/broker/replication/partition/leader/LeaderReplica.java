@@ -13,6 +13,7 @@ import io.flotilla.broker.replication.partition.context.PartitionErrors;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.broker.replication.partition.context.PendingFetches;
 import io.flotilla.broker.replication.partition.context.ReplicaRole;
+import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.partition.replication.FollowerStream;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
@@ -36,6 +37,7 @@ import io.flotilla.broker.replication.partition.request.OffsetSearchResult;
 import io.flotilla.broker.replication.partition.request.OffsetSpec;
 import io.flotilla.broker.replication.partition.request.RecordRules;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.AppendedRange;
 import io.flotilla.broker.storage.LeaderEpochCache;
 import io.flotilla.broker.storage.PartitionLog;
@@ -62,6 +64,7 @@ import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -352,7 +355,9 @@ public final class LeaderReplica implements ReplicaRole {
         }
         if (context.log().shareRetention().isFullFor(request.context())) {
             return context.errors()
-                    .full(context.log().view().sizeBytes(), context.log().shareRetention());
+                    .full(
+                            context.log().shareRetention().sizeBytes(),
+                            context.log().shareRetention());
         }
         if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
                 && context.rejectedProducers().contains(unknown.producerId())) {
@@ -382,7 +387,7 @@ public final class LeaderReplica implements ReplicaRole {
                 lastOffset,
                 state.leaderEpoch(),
                 appendTimeMs,
-                context.log().logStart(),
+                context.tiered().logStart(context.log().logStart()),
                 context.durability(),
                 duplicate);
     }
@@ -441,8 +446,9 @@ public final class LeaderReplica implements ReplicaRole {
             followerFetches.addReadReplica(params.replica());
             context.markDirty();
             fetch.callback()
-                    .onResult(CommittedLog.of(context.log(), state.highWatermark(), state.leaderEpoch())
-                            .redirect(params));
+                    .onResult(
+                            CommittedLog.of(context.log(), state.highWatermark(), state.leaderEpoch(), context.tiered())
+                                    .redirect(params));
         } else if (fetches.isFull()) {
             fetch.callback()
                     .onFailure(context.errors()
@@ -548,9 +554,18 @@ public final class LeaderReplica implements ReplicaRole {
     }
 
     @Override
+    public void onManifest(TieredLog tiered) {
+        Objects.requireNonNull(context.tieredLeader()).accept(tiered);
+    }
+
+    @Override
     public void deleteOldSegments() {
         PartitionLog log = context.log();
-        if (log.corruption() == null) {
+        TieredLeader tiered = context.tieredLeader();
+        if (tiered != null) {
+            tiered.deleteUploadedSegments();
+            tiered.notifyTask(); // it enforces total retention
+        } else if (log.corruption() == null) {
             long start = log.retentionStartOffset(
                     state.highWatermark(), context.services().clock().expiryMs());
             RetentionPolicy policy = log.retention();
@@ -772,6 +787,10 @@ public final class LeaderReplica implements ReplicaRole {
         markerCleanup.advance();
         state.onOwnReported(context.reportedOffset(), nowNanos);
         completeAcks();
+        TieredLeader tiered = context.tieredLeader();
+        if (tiered != null) {
+            tiered.followManifestStart();
+        }
         fetches.onHighWatermark(state.highWatermark(), state.leaderEpoch());
         endQueries.completeConfirmed(state);
         deletions.complete();

@@ -2,6 +2,7 @@ package io.flotilla.broker.replication.partition.leader;
 
 import io.flotilla.broker.replication.isr.LeaderState;
 import io.flotilla.broker.replication.partition.context.PartitionContext;
+import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.storage.segment.LogCorruption;
@@ -36,7 +37,10 @@ final class PendingDeleteRecords {
         return waiting.isEmpty();
     }
 
-    /** Advances the local log start offset immediately; the response, the low watermark, waits for the followers. */
+    /**
+     * Advances the local log start offset: immediately, or after the manifest's if the partition is tiered. The
+     * response, the low watermark, waits for the followers.
+     */
     void delete(DeleteRecordsParams params, ResultCallback<Long> callback) {
         long committed = leader.highWatermark();
         long offset = params.offset() == DeleteRecordsParams.HIGH_WATERMARK ? committed : params.offset();
@@ -50,7 +54,12 @@ final class PendingDeleteRecords {
                     context.errors().overloaded("deletions", context.settings().pendingFetchesMax()));
         } else {
             waiting.add(new Waiting(offset, params.deadlineNanos(), callback)); // first, in case the log fails
-            context.advanceLogStart(offset, "a DeleteRecords request");
+            TieredLeader tiered = context.tieredLeader();
+            if (tiered != null) {
+                tiered.requestStart(offset);
+            } else {
+                context.advanceLogStart(offset, "a DeleteRecords request");
+            }
             context.markDirty();
         }
     }
@@ -97,7 +106,11 @@ final class PendingDeleteRecords {
         for (int member : leader.maximalIsr()) {
             low = member == context.services().brokerId() ? low : Math.min(low, starts.getOrDefault(member, NOTHING));
         }
-        return low;
+        return Math.min(low, logStart());
+    }
+
+    private long logStart() {
+        return context.tiered().logStart(context.log().logStart());
     }
 
     void expire(long nowNanos) {
@@ -105,7 +118,11 @@ final class PendingDeleteRecords {
             Waiting next = all.next();
             if (nowNanos - next.deadlineNanos() >= 0) {
                 all.remove();
-                next.callback().onFailure(context.errors().deletionTimedOut(next.offset(), lowWatermark()));
+                next.callback()
+                        .onFailure(
+                                context.tiered().isTiered() && logStart() < next.offset()
+                                        ? context.errors().manifestDeletionTimedOut(next.offset())
+                                        : context.errors().deletionTimedOut(next.offset(), lowWatermark()));
             }
         }
     }

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * A replica's log, high watermark and last stable offset at one moment, from which any thread can serve a fetch.
  * Immutable.
  */
-public record CommittedLog(LogView view, long highWatermark, long lastStableOffset, int leaderEpoch) {
+public record CommittedLog(LogView view, long highWatermark, long lastStableOffset, int leaderEpoch, TieredLog tiered) {
     /** Loop only. */
-    public static CommittedLog of(PartitionLog log, long highWatermark, int leaderEpoch) {
-        return new CommittedLog(log.view(), highWatermark, log.lastStableOffset(highWatermark), leaderEpoch);
+    public static CommittedLog of(PartitionLog log, long highWatermark, int leaderEpoch, TieredLog tiered) {
+        return new CommittedLog(log.view(), highWatermark, log.lastStableOffset(highWatermark), leaderEpoch, tiered);
     }
 
     /** The offset up to which a fetch or search may read. */

@@ -56,7 +56,7 @@ public final class MirrorLogs {
                 id,
                 leaderEpoch,
                 (partition, bounds) -> CompletableFuture.completedFuture(
-                        new Position(bounds.logStart(), bounds.logEnd(), highWatermark(partition))));
+                        new Position(partition.deletedEnd(), bounds.logEnd(), highWatermark(partition))));
     }
 
     /** The last records, committed or not; empty if the log has none. */
@@ -115,12 +115,12 @@ public final class MirrorLogs {
      */
     public CompletableFuture<Boolean> startAt(PartitionId id, int leaderEpoch, long offset) {
         return tail(id, leaderEpoch)
-                .thenCompose(tail -> position(id, leaderEpoch).thenCompose(position -> {
+                .thenCompose(tail -> afterAppends(id, leaderEpoch, (partition, local) -> {
                     // Retention may have deleted the fillers of an interrupted attempt.
-                    if (tail.isPresent() || position.logStart() % MirrorBatchWriter.OFFSETS_MAX != 0) {
+                    if (tail.isPresent() || local.logStart() % MirrorBatchWriter.OFFSETS_MAX != 0) {
                         return CompletableFuture.completedFuture(false);
                     }
-                    return fill(id, leaderEpoch, position.logEnd(), offset)
+                    return fill(id, leaderEpoch, local.logEnd(), offset)
                             .thenCompose(end -> advanceLogStart(id, leaderEpoch, offset))
                             .thenApply(start -> true);
                 }));

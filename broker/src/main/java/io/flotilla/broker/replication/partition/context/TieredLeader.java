@@ -1,0 +1,163 @@
+package io.flotilla.broker.replication.partition.context;
+
+import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.TieredLog;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.proto.internal.v1.ManifestId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the leader of a tiered partition with the task that maintains its manifest. It ends with the role, or when
+ * tiering is disabled. Thread-safe unless noted.
+ */
+public final class TieredLeader {
+    private static final Logger LOG = LoggerFactory.getLogger(TieredLeader.class);
+
+    private final PartitionContext context;
+    private final ReplicaRole role;
+    private final ManifestId manifestId;
+    private final int leaderEpoch;
+    private volatile TieringConfig config;
+    private volatile long requestedStart;
+    private volatile boolean ended;
+
+    TieredLeader(PartitionContext context, ReplicaRole role, ManifestId manifestId, TieringConfig config) {
+        this.context = context;
+        this.role = role;
+        this.manifestId = manifestId;
+        this.leaderEpoch = role.leaderEpoch();
+        this.config = config;
+    }
+
+    public PartitionId id() {
+        return context.id();
+    }
+
+    public ManifestId manifestId() {
+        return manifestId;
+    }
+
+    public int leaderEpoch() {
+        return leaderEpoch;
+    }
+
+    public TieringConfig config() {
+        return config;
+    }
+
+    public PartitionLog log() {
+        return context.log();
+    }
+
+    public boolean isEnded() {
+        return ended;
+    }
+
+    /** The highest offset of a DeleteRecords request. */
+    public long requestedStart() {
+        return requestedStart;
+    }
+
+    /** Null until the leader has accepted its manifest, while the log is paused, and after the end. */
+    public @Nullable CommittedLog committed() {
+        CommittedLog log = context.publisher().current();
+        return log == null
+                        || ended
+                        || log.leaderEpoch() != leaderEpoch
+                        || log.tiered().summary() == null
+                ? null
+                : log;
+    }
+
+    public TieredRetention retention(LogView view, TieredLog tiered) {
+        return new TieredRetention(
+                log(), view, tiered, config, context.services().clock().expiryMs());
+    }
+
+    /** Whether there are uploaded segments to delete, or records whose deletion depends on share groups. */
+    public boolean exceedsRetention() {
+        CommittedLog log = committed();
+        if (log == null) {
+            return false;
+        }
+        TieredRetention retention = retention(log.view(), log.tiered());
+        long end = log.highWatermark();
+        return retention.localStart(end) > log.view().logStart()
+                || (!log().shareRetention().groups().isEmpty()
+                        && (retention.mayDeleteObjects(end)
+                                || retention.totalStart(List.of(), end) > retention.logStart()));
+    }
+
+    /** Passes the manifest to the role, as it was after a request that this epoch has fenced. */
+    public void onManifest(TieredLog tiered) {
+        context.executeGuarded(() -> {
+            if (!ended) {
+                role.onManifest(tiered);
+            }
+        });
+        context.execute(this::notifyTask); // after the log was published
+    }
+
+    /** Shows the manifest to readers, and deletes the segments that waited for it. Loop only. */
+    public void accept(TieredLog tiered) {
+        boolean opening = context.tiered().isLoading();
+        if (opening && !tiered.isContinuedBy(log())) {
+            LOG.error(
+                    "Tiering of partition {} has stopped: its log ends at offset {}, and does not continue the"
+                            + " uploaded records, which end at {}",
+                    id(),
+                    log().logEnd(),
+                    tiered.endOffset());
+            return;
+        }
+        context.setTiered(tiered);
+        context.markDirty();
+        if (!opening) { // a failover opens thousands of manifests, whose deletions the retention sweep paces
+            deleteUploadedSegments();
+        }
+    }
+
+    /** Loop only. */
+    public void deleteUploadedSegments() {
+        if (context.tiered().hasObjects() && log().corruption() == null) {
+            long start = retention(log().view(), context.tiered()).localStart(role.highWatermark());
+            context.advanceLogStart(start, "local retention; they remain in remote storage");
+            context.markDirty();
+        }
+    }
+
+    /** Deletes the local copies of the records that the manifest has deleted. Loop only. */
+    public void followManifestStart() {
+        long start = Math.min(context.tiered().manifest().getStartOffset(), role.highWatermark());
+        if (start > log().logStart() && log().corruption() == null) {
+            context.advanceLogStart(start, "they are below the manifest's start offset");
+        }
+    }
+
+    /** Loop only. */
+    public void requestStart(long offset) {
+        if (offset > requestedStart) {
+            requestedStart = offset;
+            notifyTask();
+        }
+    }
+
+    public void notifyTask() {
+        context.services().tiering().accept(this);
+    }
+
+    /** Takes the new settings, or ends if they or the role belong to another manifest or epoch. Loop only. */
+    void update(@Nullable ReplicaRole leader, @Nullable TieringConfig updated) {
+        if (!role.equals(leader) || updated == null || updated.revision() != config.revision()) {
+            ended = true;
+            notifyTask();
+        } else if (!updated.equals(config)) {
+            config = updated;
+        }
+    }
+}

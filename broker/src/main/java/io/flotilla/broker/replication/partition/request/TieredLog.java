@@ -1,0 +1,74 @@
+package io.flotilla.broker.replication.partition.request;
+
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.truncation.EpochEnd;
+import io.flotilla.proto.internal.v1.EpochStart;
+import io.flotilla.proto.internal.v1.ManifestId;
+import io.flotilla.proto.internal.v1.ManifestSummary;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a replica knows about its partition's records in the object store. Immutable.
+ *
+ * @param id null unless the topic is tiered
+ * @param summary includes the epochs; null except on a leader that has opened its manifest
+ */
+public record TieredLog(@Nullable ManifestId id, @Nullable ManifestSummary summary) {
+    public static final TieredLog NONE = new TieredLog(null, null);
+
+    public boolean isTiered() {
+        return id != null;
+    }
+
+    /** Whether the log start offset is unknown, as it always is on the followers of a tiered partition. */
+    public boolean isLoading() {
+        return id != null && summary == null;
+    }
+
+    public boolean hasObjects() {
+        return manifest().getObjects() > 0;
+    }
+
+    /** The summary, or an empty one. */
+    public ManifestSummary manifest() {
+        return summary == null ? ManifestSummary.getDefaultInstance() : summary;
+    }
+
+    /** Every offset below this is uploaded or deleted. */
+    public long endOffset() {
+        return manifest().getEndOffset();
+    }
+
+    /** The log start offset that clients see; -1 while loading. */
+    public long logStart(long localStart) {
+        if (summary == null) {
+            return id == null ? localStart : -1;
+        }
+        return hasObjects() ? summary.getStartOffset() : Math.max(localStart, summary.getStartOffset());
+    }
+
+    /** The leader epoch of an uploaded offset. */
+    public int epochAt(long offset) {
+        int epoch = EpochEnd.NO_EPOCH;
+        for (EpochStart start : manifest().getEpochsList()) {
+            epoch = start.getStartOffset() <= offset ? start.getEpoch() : epoch;
+        }
+        return epoch;
+    }
+
+    /** The first uploaded offset of a later epoch; Long.MAX_VALUE if there is none. */
+    public long firstOffsetAfter(int epoch) {
+        return manifest().getEpochsList().stream()
+                .filter(start -> start.getEpoch() > epoch)
+                .mapToLong(EpochStart::getStartOffset)
+                .findFirst()
+                .orElse(Long.MAX_VALUE);
+    }
+
+    /** False if the log ends before the uploaded records do, or diverges from them. Loop only. */
+    public boolean isContinuedBy(PartitionLog log) {
+        long last = endOffset() - 1;
+        return last < log.logEnd()
+                && (!hasObjects() || last < log.logStart() || log.epochs().epochAt(last) == epochAt(last));
+    }
+}
