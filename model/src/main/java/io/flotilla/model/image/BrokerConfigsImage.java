@@ -30,6 +30,8 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
 
     /** Followed by a broker id, the mark that holds that broker's heap in bytes. */
     public static final String HEAP_MARK = "heap.";
+    /** The mark that a restore from a checkpoint sets; see {@link #restoredGeneration}. Feature level 15. */
+    public static final String RESTORED_MARK = "restored";
 
     /** In {@link #STATIC_CONTROLLER}, the heap of a controller that does not register as a broker. It is no config. */
     public static final String CONTROLLER_HEAP = "controller.heap.bytes";
@@ -69,6 +71,11 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     /** The broker's heap; 0 unless it has registered at feature level 15 or later. */
     public long heapBytes(int broker) {
         return Long.parseLong(of(MARKS).getOrDefault(HEAP_MARK + broker, "0"));
+    }
+
+    /** Producer ids from fewer recoveries than this predate a restore from a checkpoint; 0 if there was none. */
+    public long restoredGeneration() {
+        return Long.parseLong(of(MARKS).getOrDefault(RESTORED_MARK, "0"));
     }
 
     /** The active controller's heap; 0 if it is unknown, or counts as a broker's. */

@@ -33,11 +33,6 @@ public record ObjectKeys(String clusterId, String generation) {
         return folder() + "checkpoints/";
     }
 
-    /** The key has the time too, so that listing or expiring checkpoints reads none of them. */
-    public String checkpoint(long number, long timeMs) {
-        return checkpoints() + String.format(Locale.ROOT, "%020d-%d", number, timeMs);
-    }
-
     /** The key of a tiered object, in the generation that wrote it. */
     public static String of(String clusterId, PartitionId partition, RemoteObject object) {
         return new ObjectKeys(clusterId, object.getGeneration()).logs()
