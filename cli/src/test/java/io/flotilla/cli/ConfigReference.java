@@ -185,11 +185,11 @@ final class ConfigReference {
                 new TopicDoc("", "no effect: tunes Kafka's storage format");
             case LEADER_REPLICATION_THROTTLED_REPLICAS, FOLLOWER_REPLICATION_THROTTLED_REPLICAS ->
                 new TopicDoc("", "no effect: the follower's throttle applies to every reassignment");
-            case REMOTE_STORAGE_ENABLE,
-                    REMOTE_LOG_COPY_DISABLE,
-                    REMOTE_LOG_DELETE_ON_DISABLE,
-                    LOCAL_RETENTION_MS,
-                    LOCAL_RETENTION_BYTES -> new TopicDoc("", "no effect, as in Kafka without tiered storage");
+            case REMOTE_STORAGE_ENABLE -> new TopicDoc("", "tiers the topic, which must not be compacted");
+            case REMOTE_LOG_COPY_DISABLE -> new TopicDoc("", "stops uploads, and keeps the remote records");
+            case REMOTE_LOG_DELETE_ON_DISABLE -> new TopicDoc("", "must be true to disable tiering");
+            case LOCAL_RETENTION_MS, LOCAL_RETENTION_BYTES ->
+                new TopicDoc("", "retention of uploaded records on disk; -2 for the topic's retention");
         };
     }
 

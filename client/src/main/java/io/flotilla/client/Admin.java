@@ -11,6 +11,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.AdminServiceGrpc;
+import io.flotilla.proto.v1.AdoptRemoteStorageRequest;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterConfigsResponse;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
@@ -334,6 +335,18 @@ public final class Admin implements AutoCloseable {
                                 .setRequestId(requestId())
                                 .build())
                 .getRevision());
+    }
+
+    /**
+     * Lets the cluster delete the objects and checkpoints from before a restore or recovery. The cluster that it was
+     * restored from must never run again. Needs feature level 15.
+     *
+     * @return the adopted generations that still exist
+     */
+    public List<String> adoptRemoteStorage() {
+        return List.copyOf(calls.call(
+                        AdminServiceGrpc.getAdoptRemoteStorageMethod(), AdoptRemoteStorageRequest.getDefaultInstance())
+                .getGenerationsList());
     }
 
     /** Returns all ongoing reassignments, sorted by topic and partition. */

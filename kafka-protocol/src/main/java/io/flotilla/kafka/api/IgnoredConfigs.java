@@ -4,6 +4,7 @@ import io.flotilla.broker.request.api.admin.ConfigLengths;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.TieringRules;
 import io.flotilla.model.image.TopicConfigKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +74,7 @@ final class IgnoredConfigs {
     }
 
     private static boolean isIgnored(TopicConfigKey key, String value, int featureLevel) {
-        if (key.hasEffect() && !key.isCompression()) {
+        if (key.hasEffect() && !key.isCompression() && !key.isTiering()) {
             return false;
         }
         ConfigType type = key.validValues().type();
@@ -83,6 +84,7 @@ final class IgnoredConfigs {
         String normalized = type.normalize(value);
         return featureLevel < key.featureLevel()
                 && key.validValues().contains(normalized)
+                && !TieringRules.isEnabled(Map.of(key.key(), normalized))
                 && !key.requestsFsync(normalized);
     }
 

@@ -13,6 +13,10 @@ final class DeferrableCommands {
     private static final Set<String> REMEDIES = Set.of(
             TopicConfigKey.RETENTION_MS.key(),
             TopicConfigKey.RETENTION_BYTES.key(),
+            TopicConfigKey.LOCAL_RETENTION_MS.key(),
+            TopicConfigKey.LOCAL_RETENTION_BYTES.key(),
+            TopicConfigKey.REMOTE_STORAGE_ENABLE.key(),
+            TopicConfigKey.REMOTE_LOG_COPY_DISABLE.key(),
             TopicConfigKey.CLEANUP_POLICY.key(),
             TopicConfigKey.SEGMENT_MS.key(),
             TopicConfigKey.SEGMENT_BYTES.key(),

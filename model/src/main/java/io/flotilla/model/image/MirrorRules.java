@@ -104,7 +104,7 @@ public final class MirrorRules {
     public static boolean isCopied(TopicConfigKey key) {
         return switch (key) {
             case DURABILITY, MIN_INSYNC_REPLICAS, UNCLEAN_LEADER_ELECTION_ENABLE, ADD_REPLICAS_ON_UNCORDON -> false;
-            default -> key.hasEffect();
+            default -> key.hasEffect() && !key.isTiering();
         };
     }
 

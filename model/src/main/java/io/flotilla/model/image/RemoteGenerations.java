@@ -1,14 +1,15 @@
 package io.flotilla.model.image;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The folders of the object store that hold a cluster's objects. Each new or restored cluster writes to a new one, so
  * it cannot harm another cluster that has the same id.
  *
  * @param current where it writes; empty until a broker with remote storage asks for one, also after a restore
- * @param inherited those that it was restored from, and only reads
- * @param adopted those that it was restored from, and may delete in
+ * @param inherited {@linkplain #retired earlier} ones, which it only reads
+ * @param adopted earlier ones in which the operator lets it delete
  */
 public record RemoteGenerations(String current, List<String> inherited, List<String> adopted) {
     public static final RemoteGenerations NONE = new RemoteGenerations("", List.of(), List.of());
@@ -20,5 +21,18 @@ public record RemoteGenerations(String current, List<String> inherited, List<Str
 
     public boolean mayDeleteIn(String generation) {
         return (!current.isEmpty() && current.equals(generation)) || adopted.contains(generation);
+    }
+
+    public boolean isRetired(String generation) {
+        return inherited.contains(generation) || adopted.contains(generation);
+    }
+
+    /** Makes all generations inherited, for when the metadata or the manifests may have lost needed objects. */
+    public RemoteGenerations retired() {
+        List<String> all = Stream.of(adopted, inherited, List.of(current))
+                .flatMap(List::stream)
+                .filter(name -> !name.isEmpty())
+                .toList();
+        return new RemoteGenerations("", all, List.of());
     }
 }

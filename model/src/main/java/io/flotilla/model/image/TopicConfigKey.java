@@ -59,7 +59,8 @@ public enum TopicConfigKey {
             "leader.replication.throttled.replicas", "", Values.REPLICAS, FeatureRange.KAFKA_PARITY),
     FOLLOWER_REPLICATION_THROTTLED_REPLICAS(
             "follower.replication.throttled.replicas", "", Values.REPLICAS, FeatureRange.KAFKA_PARITY),
-    REMOTE_STORAGE_ENABLE("remote.storage.enable", "false", Values.NO_TIERED_STORAGE, FeatureRange.KAFKA_PARITY),
+    // The keys of tiering.
+    REMOTE_STORAGE_ENABLE("remote.storage.enable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
     REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
     REMOTE_LOG_DELETE_ON_DISABLE("remote.log.delete.on.disable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
     LOCAL_RETENTION_MS("local.retention.ms", "-2", longsFrom(-2), FeatureRange.KAFKA_PARITY),
@@ -100,7 +101,12 @@ public enum TopicConfigKey {
 
     /** False for a key that is stored and returned by DescribeConfigs, but otherwise ignored. */
     public boolean hasEffect() {
-        return compareTo(FLUSH_MESSAGES) < 0;
+        return compareTo(FLUSH_MESSAGES) < 0 || isTiering();
+    }
+
+    /** Whether this is {@code remote.storage.enable}, or has an effect only with it. */
+    public boolean isTiering() {
+        return compareTo(REMOTE_STORAGE_ENABLE) >= 0;
     }
 
     /** Whether this is {@code compression.type} or a level, which can be stored at levels where it has no effect. */
@@ -148,6 +154,9 @@ public enum TopicConfigKey {
         if (requestsFsync(value) && !DURABILITY.valueIn(configs).equals(Durability.SYNCED.configValue())) {
             return Optional.of(key + "=" + value + " is not supported with durability=replicated; create the topic"
                     + " with durability=synced, which fsyncs every batch");
+        }
+        if (TieringRules.isEnabled(Map.of(key, value))) {
+            return needsLevel(key + "=" + value, FeatureRange.REMOTE_STORAGE, level);
         }
         if (allowsLargeBatches(key, value)) {
             return needsLevel(key + "=" + value, FeatureRange.LARGE_BATCHES, level);
@@ -199,8 +208,6 @@ public enum TopicConfigKey {
                 ConfigType.INT,
                 "between 1 and 9, or -1",
                 Pattern.compile("-1|[1-9]").asMatchPredicate());
-        static final ValidValues NO_TIERED_STORAGE =
-                new ValidValues(ConfigType.BOOLEAN, "false, because there is no tiered storage", "false"::equals);
         static final ValidValues POLICIES = new ValidValues(
                 ConfigType.LIST,
                 "delete, compact, both separated by a comma, or empty",

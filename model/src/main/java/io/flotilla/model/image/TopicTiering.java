@@ -22,4 +22,9 @@ public record TopicTiering(long revision, PMap<Integer, Integer> uncleanEpochs) 
                 ? new TopicTiering(revision, uncleanEpochs.plusAll(change.uncleanEpochs))
                 : change;
     }
+
+    /** The change that records an epoch whose leader may lack committed records. */
+    public TopicTiering uncleanAt(int partition, int leaderEpoch) {
+        return new TopicTiering(revision, TreePMap.singleton(partition, leaderEpoch));
+    }
 }

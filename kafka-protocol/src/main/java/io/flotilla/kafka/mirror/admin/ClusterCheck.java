@@ -52,8 +52,8 @@ record ClusterCheck(TargetCluster local, SourceCluster source, Findings findings
             new Rule(
                     "remote.log.storage.system.enable",
                     "true",
-                    "tiered storage is not supported",
-                    "add disk space for the remote segments, which this check does not count"),
+                    "mirrored topics are not tiered by default, and this check does not count remote segments",
+                    "add disk space for them, or set remote.storage.enable=true on the mirrored topics"),
             new Rule(
                     "ssl.principal.mapping.rules|sasl.kerberos.principal.to.local.rules|super.users"
                             + "|allow.everyone.if.no.acl.found|offsets.retention.minutes|transaction.max.timeout.ms"

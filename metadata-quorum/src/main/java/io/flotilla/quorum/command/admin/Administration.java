@@ -71,6 +71,7 @@ public final class Administration {
             case GROW_OFFSETS_TOPIC -> outcome = GrowInternalTopic.decide(draft, operation.getGrowOffsetsTopic());
             case REBALANCE -> outcome = RequestRebalance.decide(draft, operation.getRebalance());
             case UNREGISTER_BROKER -> outcome = UnregisterBroker.decide(draft, operation.getUnregisterBroker());
+            case REMOTE_STORAGE -> outcome = AlterRemoteStorage.decide(draft, operation.getRemoteStorage());
             case MIRROR -> {
                 AlterMirror change = new AlterMirror(draft, operation.getMirror());
                 Optional<FlotillaError> invalid = change.decide(command.getTopicDefaults(), command.getSeed());
@@ -98,6 +99,7 @@ public final class Administration {
             case GROW_OFFSETS_TOPIC -> FeatureRange.KAFKA_PARITY;
             case REBALANCE, UNREGISTER_BROKER -> FeatureRange.BROKER_REMOVAL;
             case MIRROR -> FeatureRange.MIRRORS;
+            case REMOTE_STORAGE -> FeatureRange.REMOTE_STORAGE;
             default -> FeatureRange.OPERATIONS;
         };
         if (image.featureLevel() < level && operation.getOperationCase() != OperationCase.UPDATE_FEATURES) {

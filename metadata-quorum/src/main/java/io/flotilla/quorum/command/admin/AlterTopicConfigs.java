@@ -1,5 +1,6 @@
 package io.flotilla.quorum.command.admin;
 
+import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -8,8 +9,10 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
+import io.flotilla.model.image.TieringRules;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicTiering;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AlterTopicConfigsCommand;
 import io.flotilla.proto.internal.v1.TopicConfigChange;
@@ -18,8 +21,11 @@ import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.command.decision.Draft;
 import io.flotilla.quorum.command.decision.PartitionChange;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
+import org.pcollections.TreePMap;
 
 /** Changes the configs of a topic, all or none; a new min.insync.replicas clears the ELR in the same revision (R7). */
 public final class AlterTopicConfigs {
@@ -62,11 +68,17 @@ public final class AlterTopicConfigs {
 
     /** Applies all changes to the draft, or none and returns the error. */
     static Optional<FlotillaError> apply(Draft draft, TopicImage topic, List<ConfigChange> changes) {
+        Map<String, String> configs = new TreeMap<>(topic.configs());
         for (ConfigChange change : changes) {
             Optional<String> invalid = validate(draft.image().featureLevel(), topic, change);
             if (invalid.isPresent()) {
                 return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, invalid.get()));
             }
+            configs.compute(change.getKey(), (key, old) -> change.hasValue() ? change.getValue() : null);
+        }
+        Optional<String> badTiering = TieringRules.validate(draft.image(), topic.name(), configs);
+        if (badTiering.isPresent()) {
+            return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, badTiering.get()));
         }
         boolean changed = false;
         for (ConfigChange change : changes) {
@@ -77,9 +89,24 @@ public final class AlterTopicConfigs {
             }
         }
         if (changed) {
+            updateTiering(draft, topic.id());
             adjust(draft, topic);
         }
         return Optional.empty();
+    }
+
+    /** Also stores a tiered topic's cleanup.policy, so that no change of a default can compact it. */
+    static void updateTiering(Draft draft, TopicId id) {
+        TopicImage topic = draft.image().topics().withId(id).orElseThrow();
+        boolean enabled = TieringRules.isEnabled(topic.configs());
+        if (enabled != topic.tiering().isEnabled()) {
+            var tiering = new TopicTiering(enabled ? draft.nextRevision() : 0, TreePMap.empty());
+            draft.add(new MetadataRecord.TopicTieringSet(id, tiering));
+        }
+        TopicConfigKey policy = TopicConfigKey.CLEANUP_POLICY;
+        if (enabled && !topic.configs().containsKey(policy.key())) {
+            draft.add(new TopicConfigSet(id, policy.key(), Optional.of(policy.valueIn(topic.defaults()))));
+        }
     }
 
     /** Clears the ELR if min ISR changed, and retries the election of leaderless partitions. */

@@ -80,7 +80,11 @@ final class CreatePartitions {
         int present = topic.partitions().size();
         for (int i = 0; i < placed.size(); i++) {
             PartitionState state = CreateTopics.newPartition(draft, topic.settings(), placed.get(i));
-            draft.add(new PartitionSet(topic.id(), present + i, NewHistory.ofAddedPartition(draft.image(), state)));
+            state = NewHistory.ofAddedPartition(draft.image(), state);
+            draft.add(new PartitionSet(topic.id(), present + i, state));
+            if (state.leaderEpoch() > 0) { // a partition that a recovery dropped may have left a manifest
+                draft.onPossibleLoss(topic, present + i, state);
+            }
         }
     }
 

@@ -103,6 +103,7 @@ public final class CreateTopics {
         List<MetadataRecord> configs = new ArrayList<>();
         plan.configs().forEach((key, value) -> configs.add(new TopicConfigSet(id, key, Optional.of(value))));
         draft.add(configs);
+        AlterTopicConfigs.updateTiering(draft, id);
         TopicSettings settings = draft.image().topics().withId(id).orElseThrow().settings();
         List<MetadataRecord> partitions = new ArrayList<>();
         for (int number = 0; number < assignments.size(); number++) {

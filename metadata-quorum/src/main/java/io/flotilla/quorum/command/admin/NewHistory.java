@@ -1,5 +1,6 @@
 package io.flotilla.quorum.command.admin;
 
+import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
@@ -29,10 +30,17 @@ public final class NewHistory {
             for (int number = 0; number < topic.partitions().size(); number++) {
                 PartitionState advanced = advanced(topic.partitions().get(number), EPOCHS_SKIPPED);
                 next = Replay.one(next, new PartitionSet(topic.id(), number, advanced));
+                if (topic.tiering().isEnabled()) { // the ISR may be stale, or the log restored
+                    next = Replay.one(
+                            next,
+                            new MetadataRecord.TopicTieringSet(
+                                    topic.id(), topic.tiering().uncleanAt(number, advanced.leaderEpoch())));
+                }
             }
         }
         next = Replay.one(next, new ProducerIdsReserved(image.nextProducerId() + REVISIONS_SKIPPED));
-        return next.withRevision(image.revision() + REVISIONS_SKIPPED);
+        // The lost changes may have tiered a topic, whose objects would now look like orphans.
+        return next.withRemote(image.remote().retired()).withRevision(image.revision() + REVISIONS_SKIPPED);
     }
 
     /**

@@ -6,6 +6,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TieringRules;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AssignedReplicas;
@@ -74,6 +75,10 @@ final class NewTopic {
             if (badConfig.isPresent()) {
                 return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
             }
+        }
+        Optional<String> badTiering = TieringRules.validate(image, name(), configs);
+        if (badTiering.isPresent()) {
+            return refused(ErrorCode.INVALID_CONFIG, badTiering.get());
         }
         InternalTopic internal =
                 InternalTopic.named(name(), image.featureLevel()).orElse(null);

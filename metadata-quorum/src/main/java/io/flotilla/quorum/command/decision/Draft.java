@@ -3,10 +3,12 @@ package io.flotilla.quorum.command.decision;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.Replay;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicSettings;
 import io.flotilla.proto.internal.v1.CommandResult;
@@ -112,7 +114,28 @@ public final class Draft {
                             topic.name(),
                             changed.state().leader(),
                             kind)));
+            if (changed.election().filter(Elections.Kind::risky).isPresent()) {
+                onPossibleLoss(topic, number, changed.state());
+            }
         });
+    }
+
+    /**
+     * Records that a new leader may lack committed records. That of a tiered partition then compares its log with the
+     * manifest. If the records were manifests, their objects must not be swept as orphans.
+     */
+    public void onPossibleLoss(TopicImage topic, int number, PartitionState state) {
+        if (topic.tiering().isEnabled()) {
+            add(new MetadataRecord.TopicTieringSet(topic.id(), topic.tiering().uncleanAt(number, state.leaderEpoch())));
+        } else if (topic.name().equals(InternalTopics.REMOTE)) {
+            setGenerations(image.remote().retired());
+        }
+    }
+
+    public void setGenerations(RemoteGenerations generations) {
+        if (!generations.equals(image.remote())) {
+            add(new MetadataRecord.RemoteGenerationsSet(generations));
+        }
     }
 
     public Decision accept() {

@@ -118,7 +118,7 @@ class AuthorizationRulesTest {
             cluster.DESCRIBE: AdminService/DescribeLogDirs, SecurityService/DescribeAcls, SecurityService/DescribeUsers
             cluster.ALTER: AdminService/ElectLeaders, AdminService/AlterPartitionReassignments
             cluster.ALTER: AdminService/AlterReplicaLogDirs, AdminService/UpdateFeatures
-            cluster.ALTER: AdminService/Rebalance, AdminService/UnregisterBroker
+            cluster.ALTER: AdminService/Rebalance, AdminService/UnregisterBroker, AdminService/AdoptRemoteStorage
             cluster.ALTER: QuorumAdminService/AddController, QuorumAdminService/RemoveController
             cluster.ALTER: QuorumAdminService/TransferLeadership
             cluster.DESCRIBE: MirrorService/DescribeMirrors

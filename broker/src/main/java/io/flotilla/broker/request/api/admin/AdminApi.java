@@ -30,6 +30,8 @@ import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AddControllerRequest;
 import io.flotilla.proto.v1.AddControllerResponse;
+import io.flotilla.proto.v1.AdoptRemoteStorageRequest;
+import io.flotilla.proto.v1.AdoptRemoteStorageResponse;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterConfigsResponse;
 import io.flotilla.proto.v1.AlterConfigsResult;
@@ -95,6 +97,7 @@ public final class AdminApi {
     private final SecurityApi security;
     private final DeadLetterConfigs deadLetters;
     private final RetainingGroupChecks retainingGroups;
+    private final TieringChecks tiering;
 
     /** @param shareTopics finds the topics that a share group has read */
     public AdminApi(
@@ -114,6 +117,7 @@ public final class AdminApi {
         this.retainingGroups = new RetainingGroupChecks(authorizer, image);
         this.operations = new AdminOperations(
                 controller, revisions, peers, calls, image, configs, logLevels, loop, shareCoordinator);
+        this.tiering = new TieringChecks(operations, image);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }
@@ -125,7 +129,9 @@ public final class AdminApi {
     public CompletableFuture<CreateTopicsResponse> createTopics(CreateTopicsRequest request, CallContext caller) {
         var items = new AuthorizedItems<>(
                 request.getTopicsList(),
-                topic -> checkCreation(topic.getName(), caller).or(() -> retainingGroups.check(topic, caller)));
+                topic -> checkCreation(topic.getName(), caller)
+                        .or(() -> retainingGroups.check(topic, caller))
+                        .or(() -> tiering.check(topic.getConfigsMap())));
         CompletableFuture<CreateTopicsResponse> allowed =
                 items.run(CreateTopicsResponse.getDefaultInstance(), entries -> {
                     var reduced = request.toBuilder()
@@ -235,6 +241,7 @@ public final class AdminApi {
                         .check(caller, ALTER_CONFIGS, owner(entry.getResource()))
                         .or(() -> StaticOnlyKeys.check(entry))
                         .or(() -> retainingGroups.check(entry, caller))
+                        .or(() -> tiering.check(entry))
                         .or(() -> deadLetters.check(entry, sources, caller)));
         CompletableFuture<AlterConfigsResponse> allowed =
                 items.run(AlterConfigsResponse.getDefaultInstance(), entries -> {
@@ -308,6 +315,11 @@ public final class AdminApi {
     public CompletableFuture<UnregisterBrokerResponse> unregisterBroker(
             UnregisterBrokerRequest request, CallContext caller) {
         return alterCluster(request, caller, operations::unregisterBroker);
+    }
+
+    public CompletableFuture<AdoptRemoteStorageResponse> adoptRemoteStorage(
+            AdoptRemoteStorageRequest request, CallContext caller) {
+        return alterCluster(request, caller, (empty, same) -> operations.adoptRemoteStorage(caller));
     }
 
     public CompletableFuture<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {

@@ -22,6 +22,7 @@ import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AddControllerRequest;
 import io.flotilla.proto.v1.AddControllerResponse;
+import io.flotilla.proto.v1.AdoptRemoteStorageResponse;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.AlterConfigsResponse;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
@@ -198,6 +199,18 @@ final class AdminOperations {
     CompletionStage<RebalanceResponse> rebalance(RebalanceRequest request, CallContext caller) {
         var operation = AdministrativeOperation.newBuilder().setRebalance(request);
         return administer(operation, request.getRequestId(), caller, AdministrativeResult::getRebalance);
+    }
+
+    CompletionStage<AdoptRemoteStorageResponse> adoptRemoteStorage(CallContext caller) {
+        var operation = AdministrativeOperation.newBuilder();
+        operation.getRemoteStorageBuilder().setAdopt(true);
+        return administer(
+                operation,
+                ByteString.EMPTY,
+                caller,
+                result -> AdoptRemoteStorageResponse.newBuilder()
+                        .addAllGenerations(result.getRemoteStorage().getAdoptedList())
+                        .build());
     }
 
     CompletionStage<UnregisterBrokerResponse> unregisterBroker(UnregisterBrokerRequest request, CallContext caller) {

@@ -107,7 +107,7 @@ final class ConfigConflicts {
         return CompactionSettings.conflict(Maps.toMap(KEYS, key -> configs.getOrDefault("log.cleaner." + key, "")));
     }
 
-    private static Map<String, String> altered(Map<String, String> before, ConfigAlteration alteration) {
+    static Map<String, String> altered(Map<String, String> before, ConfigAlteration alteration) {
         Map<String, String> configs = new HashMap<>(before);
         for (ConfigChange change : alteration.getChangesList()) {
             if (change.hasValue()) {

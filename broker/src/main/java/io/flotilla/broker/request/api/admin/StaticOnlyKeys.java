@@ -27,7 +27,9 @@ final class StaticOnlyKeys {
                     "use max.connections or max.connections.per.ip, which cover all client listeners"),
             Map.entry("log\\.(retention|roll)\\.(hours|minutes)", "use log.retention.ms or log.roll.ms"),
             Map.entry("log\\.flush\\..*", "a topic's durability decides when records are fsynced"),
-            Map.entry("(remote|log\\.local)\\..*|.*\\.tiered\\..*", "there is no tiered storage"),
+            Map.entry(
+                    "(remote|log\\.local)\\..*|.*\\.tiered\\..*",
+                    "set remote.storage.uri in server.properties, and local retention on each topic"),
             Map.entry(
                     "log\\.(index\\..*|preallocate|roll\\.jitter\\..*)|.*\\.(buffer|assignment)\\..*",
                     "it tunes Kafka's implementation, and has no counterpart; leave it out"),

@@ -29,6 +29,7 @@ public final class AdminService {
                 .unary(AdminServiceGrpc.getAlterPartitionReassignmentsMethod(), api::alterPartitionReassignments)
                 .unary(AdminServiceGrpc.getRebalanceMethod(), api::rebalance)
                 .unary(AdminServiceGrpc.getUnregisterBrokerMethod(), api::unregisterBroker)
+                .unary(AdminServiceGrpc.getAdoptRemoteStorageMethod(), api::adoptRemoteStorage)
                 .unary(AdminServiceGrpc.getUpdateFeaturesMethod(), api::updateFeatures)
                 .unary(AdminServiceGrpc.getVerifyReplicasMethod(), api::verifyReplicas)
                 .unary(AdminServiceGrpc.getDeleteRecordsMethod(), api::deleteRecords)
