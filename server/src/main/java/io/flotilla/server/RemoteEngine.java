@@ -1,12 +1,34 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.coordinator.manifest.CurrentGeneration;
+import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
+import io.flotilla.broker.coordinator.manifest.ObjectCleaner;
+import io.flotilla.broker.coordinator.manifest.PeriodicTask;
+import io.flotilla.broker.remote.manifest.ManifestClient;
 import io.flotilla.broker.remote.store.RemotePorts;
+import io.flotilla.broker.request.api.InternalTopicCreator;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.InternalTopic;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.ManifestRequest;
+import io.flotilla.proto.internal.v1.ManifestServiceGrpc;
+import io.flotilla.proto.internal.v1.RemoteStorageOperation;
+import io.flotilla.server.metrics.ManifestMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** Assembles tiering and backup, on a broker that has an object store. */
 final class RemoteEngine {
+    private static final long GENERATION_POLL_MS = 200;
+
+    final ManifestCoordinator manifestCoordinator;
+    final ManifestClient manifests;
+    final CurrentGeneration generation;
     final List<MetricGroup> metrics = new ArrayList<>();
 
     private final BrokerContext base;
@@ -21,6 +43,14 @@ final class RemoteEngine {
             metrics.add(requests);
         }
 
+        var hosted = base.coordinators.register(
+                InternalTopic.REMOTE,
+                new InternalTopicCreator.Settings(ManifestCoordinator.SHARDS, 0),
+                runtime -> new ManifestCoordinator(runtime, Runtime.getRuntime().maxMemory() / 8));
+        this.manifestCoordinator = hosted.coordinator;
+        this.manifests = ManifestCoordinator.client(hosted.serve(
+                ManifestServiceGrpc.getManifestMethod(), ManifestRequest::getClusterId, ManifestCoordinator::handle));
+        this.generation = generation(base, ports, hosted.topicCreator);
         wireManifests();
 
         wireUploads();
@@ -30,7 +60,34 @@ final class RemoteEngine {
         wireBackup();
     }
 
-    private void wireManifests() {}
+    private static CurrentGeneration generation(BrokerContext base, RemotePorts ports, InternalTopicCreator topic) {
+        CallContext caller = CallContext.internal(InternalTopic.REMOTE.clientId());
+        Function<RemoteStorageOperation, CompletionStage<?>> controller = operation -> base.forwarder
+                .administer(
+                        AdministrativeOperation.newBuilder()
+                                .setRemoteStorage(operation)
+                                .build(),
+                        caller)
+                .thenCompose(result -> base.revisions.await(result.getRevision(), caller));
+        return new CurrentGeneration(
+                base.config.nodeId(),
+                new CurrentGeneration.Ports(
+                        ports.store(), base.applied::image, topic::ensureExists, controller, base.ports.uuids()));
+    }
+
+    private void wireManifests() {
+        var cleaner = new ObjectCleaner(manifestCoordinator, generation, ports.store(), ports.loop());
+        repeat(GENERATION_POLL_MS, "start remote storage", generation::poll);
+        repeat(ports.settings().taskIntervalMs(), "delete expired objects", cleaner::deleteRemoved);
+        repeat(ports.settings().sweepIntervalMs(), "delete orphaned objects", cleaner::sweep);
+        metrics.add(new ManifestMetrics(manifestCoordinator, generation, cleaner));
+    }
+
+    private void repeat(long pauseMs, String action, Supplier<CompletableFuture<?>> run) {
+        var task = new PeriodicTask(ports.loop(), pauseMs, action, run);
+        onStart.add(task::start);
+        onStop.add(task::stop);
+    }
 
     private void wireUploads() {}
 

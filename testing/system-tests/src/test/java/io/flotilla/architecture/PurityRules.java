@@ -33,6 +33,7 @@ final class PurityRules {
             "io.flotilla.broker.coordinator.group.core",
             "io.flotilla.broker.coordinator.share.core",
             "io.flotilla.broker.coordinator.kv.core",
+            "io.flotilla.broker.coordinator.manifest.core",
             "io.flotilla.broker.coordinator.transaction.core");
 
     private static final Set<String> JAVA_BASE = Set.of(
@@ -137,6 +138,7 @@ final class PurityRules {
                                 "io.flotilla.quorum.command",
                                 "io.flotilla.broker.coordinator.group.core",
                                 "io.flotilla.broker.coordinator.kv.core",
+                                "io.flotilla.broker.coordinator.manifest.core",
                                 "io.flotilla.broker.coordinator.share.core",
                                 "io.flotilla.broker.coordinator.transaction.core",
                                 "io.flotilla.model.wire")

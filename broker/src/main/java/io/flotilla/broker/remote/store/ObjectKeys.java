@@ -1,8 +1,13 @@
 package io.flotilla.broker.remote.store;
 
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.proto.internal.v1.RemoteObject;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The keys of one generation of a cluster.
@@ -10,6 +15,12 @@ import java.util.Locale;
  * @param generation the number of recoveries and restores before it began, a hyphen, and a random part
  */
 public record ObjectKeys(String clusterId, String generation) {
+    private static final Pattern TIERED =
+            Pattern.compile("([0-9a-f-]{36})/(\\d+)/(\\d{20})-(\\d+)-([0-9a-f]{16})\\.remote");
+
+    /** @param object has only the fields that are parts of the key */
+    public record Tiered(String key, PartitionId partition, RemoteObject object) {}
+
     public String folder() {
         return clusterId + "/" + generation + "/";
     }
@@ -44,5 +55,25 @@ public record ObjectKeys(String clusterId, String generation) {
                         object.getBaseOffset(),
                         object.getLeaderEpoch(),
                         object.getNonce());
+    }
+
+    /** The inverse of {@link #of}, for a key in {@link #logs}; empty if no broker wrote it. */
+    public Optional<Tiered> parse(String key) {
+        Matcher parts = TIERED.matcher(key.substring(logs().length()));
+        if (!parts.matches()) {
+            return Optional.empty();
+        }
+        try {
+            var topic = new TopicId(UUID.fromString(parts.group(1)));
+            RemoteObject object = RemoteObject.newBuilder()
+                    .setGeneration(generation)
+                    .setBaseOffset(Long.parseLong(parts.group(3)))
+                    .setLeaderEpoch(Integer.parseInt(parts.group(4)))
+                    .setNonce(Long.parseUnsignedLong(parts.group(5), 16))
+                    .build();
+            return Optional.of(new Tiered(key, new PartitionId(topic, Integer.parseInt(parts.group(2))), object));
+        } catch (IllegalArgumentException outOfRange) {
+            return Optional.empty();
+        }
     }
 }

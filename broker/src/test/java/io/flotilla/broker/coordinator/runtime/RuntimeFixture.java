@@ -63,6 +63,14 @@ public final class RuntimeFixture {
         return apply(Cluster.change(image, Cluster.topic(name, id, Cluster.led(2, 0, 0))));
     }
 
+    public MetadataImage image() {
+        return image;
+    }
+
+    public RuntimeFixture change(MetadataRecord record) {
+        return apply(Cluster.change(image, record));
+    }
+
     private RuntimeFixture apply(MetadataChange change) {
         image = change.after();
         listener.onChange(change);
