@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.coordinator.manifest.ObjectCleaner;
 import io.flotilla.broker.coordinator.manifest.PeriodicTask;
 import io.flotilla.broker.remote.manifest.ManifestClient;
+import io.flotilla.broker.remote.save.LogSaver;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.model.call.CallContext;
@@ -33,6 +34,7 @@ final class RemoteEngine {
 
     private final BrokerContext base;
     private final RemotePorts ports;
+    private final LogSaver saver;
     private final List<Runnable> onStart = new ArrayList<>();
     private final List<Runnable> onStop = new ArrayList<>();
 
@@ -57,6 +59,7 @@ final class RemoteEngine {
 
         wireReads();
 
+        saver = newSaver();
         wireBackup();
     }
 
@@ -92,6 +95,16 @@ final class RemoteEngine {
     private void wireUploads() {}
 
     private void wireReads() {}
+
+    private LogSaver newSaver() {
+        var saver = new LogSaver(ports, base.registry::find, base.clock, base.ports.uuids());
+        onStop.add(saver::stop);
+        metrics.add(readings -> readings.counter(
+                "backup_uploaded_bytes_total",
+                "Bytes of logs and indexes uploaded for checkpoints.",
+                saver.uploadedBytes()));
+        return saver;
+    }
 
     private void wireBackup() {}
 

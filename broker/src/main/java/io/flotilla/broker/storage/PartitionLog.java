@@ -16,6 +16,7 @@ import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,8 @@ public final class PartitionLog {
 
     /** The directory's defaults with the topic's overrides. */
     private volatile LogConfig config;
+
+    private volatile @Nullable CompletableFuture<?> retentionHold;
 
     /** Guarded by this. A shutdown that has timed out can overtake the steps of a truncation. */
     private boolean closed;
@@ -121,6 +124,27 @@ public final class PartitionLog {
     /** Any thread. */
     public LogConfig config() {
         return config;
+    }
+
+    /** Until this completes, no record is removed because it has since been consumed or tiered. Any thread. */
+    public void holdRetention(CompletableFuture<?> until) {
+        retentionHold = until;
+    }
+
+    /** Any thread. */
+    public boolean isRetentionHeld() {
+        var hold = retentionHold;
+        return hold != null && !hold.isDone();
+    }
+
+    /** Runs the task now, or on the thread that ends the hold. Any thread. */
+    public void afterRetentionHold(Runnable task) {
+        var hold = retentionHold;
+        if (hold == null || hold.isDone()) {
+            task.run();
+        } else {
+            var unused = hold.thenRun(task);
+        }
     }
 
     public TimestampBounds timestampBounds() {
@@ -284,6 +308,7 @@ public final class PartitionLog {
 
     /** Takes over the epochs and producer state of a move's source log, since they also cover deleted batches. */
     public void inherit(PartitionLog original) {
+        retentionHold = original.retentionHold;
         epochs = original.epochs;
         var replayed = producers;
         producers = original.producers;

@@ -481,7 +481,7 @@ public final class Partition implements FollowerPartition {
 
     /** Advances the log start offset. The result is the low watermark: the smallest log start offset in the ISR. */
     public void deleteRecords(DeleteRecordsParams params, ResultCallback<Long> callback) {
-        submit(callback, () -> guard(() -> role.deleteRecords(params, callback)));
+        log().afterRetentionHold(() -> submit(callback, () -> guard(() -> role.deleteRecords(params, callback))));
     }
 
     /**

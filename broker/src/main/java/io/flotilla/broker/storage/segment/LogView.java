@@ -1,6 +1,7 @@
 package io.flotilla.broker.storage.segment;
 
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.Invariant;
 import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -374,6 +375,19 @@ public final class LogView {
                 end,
                 (int) position,
                 current);
+    }
+
+    /** Keeps the log's current view readable until {@link #release}, unless the log is truncated. Loop only. */
+    public void retain() {
+        for (LogSegment segment : segments) {
+            Invariant.check(segment.retain(), "%s is closed", segment);
+        }
+    }
+
+    public void release() {
+        for (LogSegment segment : segments) {
+            segment.release();
+        }
     }
 
     /** False for a deleted segment. Throws for a replaced one, whose data is in a newer view. */

@@ -124,7 +124,7 @@ public final class TieredLeader {
 
     /** Loop only. */
     public void deleteUploadedSegments() {
-        if (context.tiered().hasObjects() && log().corruption() == null) {
+        if (context.tiered().hasObjects() && log().corruption() == null && !log().isRetentionHeld()) {
             long start = retention(log().view(), context.tiered()).localStart(role.highWatermark());
             context.advanceLogStart(start, "local retention; they remain in remote storage");
             context.markDirty();
