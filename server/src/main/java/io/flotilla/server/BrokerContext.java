@@ -11,6 +11,7 @@ import io.flotilla.broker.membership.registration.ProducerIds;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
+import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.replication.verification.ScrubVerifier;
 import io.flotilla.broker.request.api.RevisionWaiter;
@@ -23,6 +24,7 @@ import io.flotilla.server.metrics.BrokerTraffic;
 import io.flotilla.server.security.NodeSecurity;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** The state and clients that the components of a broker share. */
@@ -56,6 +58,9 @@ public final class BrokerContext {
     final AppliedMetadata applied;
     final RevisionWaiter revisions;
     final CoordinatorHost coordinators;
+
+    /** Replaced before the broker starts, if it has an object store. Otherwise tiered leaders delete nothing. */
+    volatile Consumer<TieredLeader> tiering = leader -> {};
 
     public BrokerContext(NodeConfig config, BrokerPorts ports, NodeSecurity security) {
         this.security = security;

@@ -7,6 +7,7 @@ import io.flotilla.broker.coordinator.manifest.PeriodicTask;
 import io.flotilla.broker.remote.manifest.ManifestClient;
 import io.flotilla.broker.remote.save.LogSaver;
 import io.flotilla.broker.remote.store.RemotePorts;
+import io.flotilla.broker.remote.upload.RemoteLogManager;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.InternalTopic;
@@ -16,6 +17,7 @@ import io.flotilla.proto.internal.v1.ManifestServiceGrpc;
 import io.flotilla.proto.internal.v1.RemoteStorageOperation;
 import io.flotilla.server.metrics.ManifestMetrics;
 import io.flotilla.server.metrics.MetricGroup;
+import io.flotilla.server.metrics.UploadMetrics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -92,7 +94,11 @@ final class RemoteEngine {
         onStop.add(task::stop);
     }
 
-    private void wireUploads() {}
+    private void wireUploads() {
+        var uploads = new RemoteLogManager(ports, manifests, generation, base.ports.uuids(), base.clock);
+        base.tiering = uploads::onChange;
+        metrics.add(new UploadMetrics(uploads));
+    }
 
     private void wireReads() {}
 

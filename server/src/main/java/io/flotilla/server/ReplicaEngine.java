@@ -105,7 +105,7 @@ final class ReplicaEngine {
                 base.ports.logFiles(),
                 base.ports.validators(),
                 transactions,
-                leader -> {});
+                leader -> base.tiering.accept(leader));
     }
 
     private static PartitionSettings settings(NodeConfig.Replication replication) {

@@ -117,7 +117,7 @@ public final class ShareRetention {
         LogView view = log.view();
         return uploaded == null || uploaded.sizeBytes() == 0
                 ? view.sizeBytes()
-                : uploaded.sizeBytes() + view.estimateBytesFrom(uploaded.endOffset());
+                : uploaded.sizeBytes() + view.estimateBytes(uploaded.endOffset(), view.logEnd());
     }
 
     public boolean isFull() {

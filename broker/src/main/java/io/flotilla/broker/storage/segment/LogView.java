@@ -169,8 +169,12 @@ public final class LogView {
         return estimateBytesFrom(offset, bytesMax) <= bytesMax;
     }
 
-    /** The bytes that follow the offset, if its segment's records are of one size. Does no I/O. */
-    public long estimateBytesFrom(long offset) {
+    /** The bytes of {@code [from, to)}, if the records of each segment are of one size. Does no I/O. */
+    public long estimateBytes(long from, long to) {
+        return from >= to ? 0 : estimateBytesFrom(from) - estimateBytesFrom(to);
+    }
+
+    private long estimateBytesFrom(long offset) {
         return offset >= logEnd ? 0 : estimateBytesFrom(Math.max(offset, logStart), Long.MAX_VALUE);
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.broker.replication.partition.context;
 
 import io.flotilla.broker.loop.Loop;
 import io.flotilla.broker.loop.LoopMember;
+import io.flotilla.broker.remote.manifest.ManifestClient;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.AppendedRange;
@@ -12,7 +13,6 @@ import io.flotilla.broker.storage.directory.OpenLog;
 import io.flotilla.broker.storage.truncation.FollowerLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
-import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ManifestId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -184,11 +184,7 @@ public final class PartitionContext {
                 setTiered(TieredLog.NONE);
             }
         } else if (leader != null || !tiered().isLoading()) {
-            ManifestId manifest = ManifestId.newBuilder()
-                    .setTopicId(Ids.bytes(id.topic()))
-                    .setPartition(id.partition())
-                    .setTieredRevision(config.revision())
-                    .build();
+            ManifestId manifest = ManifestClient.id(id, config.revision());
             setTiered(new TieredLog(manifest, null));
             if (leader != null) {
                 tieredLeader = new TieredLeader(this, leader, manifest, config);

@@ -26,6 +26,9 @@ public final class TieredLeader {
     private volatile long requestedStart;
     private volatile boolean ended;
 
+    /** 0 unless the task waits for records. */
+    private volatile int awaitedBytes;
+
     TieredLeader(PartitionContext context, ReplicaRole role, ManifestId manifestId, TieringConfig config) {
         this.context = context;
         this.role = role;
@@ -131,8 +134,18 @@ public final class TieredLeader {
         }
     }
 
-    /** Deletes the local copies of the records that the manifest has deleted. Loop only. */
-    public void followManifestStart() {
+    /** Notifies the task once, when this many stable bytes are not uploaded. */
+    public void notifyAt(int bytes) {
+        awaitedBytes = bytes;
+    }
+
+    /** Reports a full object, and deletes the local copies of records that the manifest has deleted. Loop only. */
+    public void afterIteration() {
+        CommittedLog log = awaitedBytes > 0 ? committed() : null;
+        if (log != null && log.view().estimateBytes(log.tiered().endOffset(), log.lastStableOffset()) >= awaitedBytes) {
+            awaitedBytes = 0;
+            notifyTask();
+        }
         long start = Math.min(context.tiered().manifest().getStartOffset(), role.highWatermark());
         if (start > log().logStart() && log().corruption() == null) {
             context.advanceLogStart(start, "they are below the manifest's start offset");

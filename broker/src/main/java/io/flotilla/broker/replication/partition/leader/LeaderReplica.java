@@ -789,7 +789,7 @@ public final class LeaderReplica implements ReplicaRole {
         completeAcks();
         TieredLeader tiered = context.tieredLeader();
         if (tiered != null) {
-            tiered.followManifestStart();
+            tiered.afterIteration();
         }
         fetches.onHighWatermark(state.highWatermark(), state.leaderEpoch());
         endQueries.completeConfirmed(state);

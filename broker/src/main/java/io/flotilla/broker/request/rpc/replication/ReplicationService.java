@@ -182,7 +182,7 @@ public final class ReplicationService {
             MetadataImage image = logDirs.image().get();
             return ListLogDirsResponse.newBuilder()
                     .addAllDirs(logDirs.directories().get().stream()
-                            .map(state -> LogDirMessages.of(state, image, request.getTopicsList()))
+                            .map(state -> LogDirMessages.of(state, image, request.getTopicsList(), path.partitions()))
                             .toList())
                     .build();
         });
