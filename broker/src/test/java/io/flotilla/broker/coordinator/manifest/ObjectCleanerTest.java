@@ -115,7 +115,7 @@ class ObjectCleanerTest {
         shard.add(0, 10);
         String live = shard.add(10, 20);
         shard.upload(20, 30);
-        String checkpoint = shard.keys("1-b").checkpoint(1, 1);
+        String checkpoint = shard.keys("1-b").checkpoints() + "1";
         shard.bucket.addAll(List.of(checkpoint, shard.keys("1-b").backup() + "pack"));
         shard.setGenerations("2-c", List.of(FIRST, "1-b"), List.of());
         List<String> before = List.copyOf(shard.bucket);
