@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.transaction;
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.runtime.Coordinator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
 import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
@@ -23,6 +24,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -47,10 +50,13 @@ public final class TransactionCoordinatorService implements Coordinator {
     private final CoordinatorRuntime<TransactionStateMachine> runtime;
     private final CoordinatorLocator locator;
     private final Dependencies dependencies;
+    private final Clock clock;
     private final TransactionOutcomes outcomes = new TransactionOutcomes();
 
     /** The number of metadata recoveries; see {@link ProducerIdAndEpoch#generation}. */
     private volatile long generation;
+
+    private volatile long parkedUntilNanos;
 
     /** @param producerIds allocates ids from the controller; cancel a result to stop waiting */
     public record Dependencies(
@@ -63,10 +69,16 @@ public final class TransactionCoordinatorService implements Coordinator {
             TransactionQuota quota) {
         this.locator = ports.locator();
         this.dependencies = dependencies;
+        this.clock = ports.clock();
+        this.parkedUntilNanos = clock.nanos();
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 () -> new TransactionStateMachine(
-                        new TransactionCore(settings, quota), ports.clock(), this::sendMarkers, outcomes),
+                        new TransactionCore(settings, quota),
+                        ports.clock(),
+                        this::sendMarkers,
+                        outcomes,
+                        this::areCommitsParked),
                 change -> false);
     }
 
@@ -166,6 +178,36 @@ public final class TransactionCoordinatorService implements Coordinator {
                 state -> state.run((core, now) -> core.list()),
                 onComplete,
                 error -> onComplete.accept(List.of(), List.of(error)));
+    }
+
+    /**
+     * Commits no transaction until {@link #resumeCommits}, or for the given time, also in shards that load meanwhile.
+     * Timeouts and new producers still abort, as a restore would. Completes once all earlier decisions are committed.
+     */
+    public CompletableFuture<?> parkCommits(long nanos) {
+        parkedUntilNanos = clock.nanos() + nanos;
+        var committed = new CompletableFuture<Boolean>();
+        Consumer<FlotillaError> fail = error -> committed.completeExceptionally(error.exception());
+        runtime.submitToAll(
+                state -> CoordinatorResult.of(List.of(), List.of()),
+                (none, errors) -> errors.stream().findFirst().ifPresentOrElse(fail, () -> committed.complete(true)),
+                fail);
+        return committed;
+    }
+
+    /** Returns whether commits were still parked. */
+    public boolean resumeCommits() {
+        boolean parked = areCommitsParked();
+        parkedUntilNanos = clock.nanos();
+        var unused = runtime.inspect(state -> {
+            state.resume();
+            return List.of();
+        });
+        return parked;
+    }
+
+    private boolean areCommitsParked() {
+        return clock.nanos() - parkedUntilNanos < 0;
     }
 
     public TransactionOutcomes outcomes() {

@@ -40,6 +40,7 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
     private final Clock clock;
     private final Markers markers;
     private final TransactionOutcomes outcomes;
+    private final BooleanSupplier commitsParked;
     /** By transactional id, in the order of their deadlines. */
     private final Map<String, Parked> parked = new LinkedHashMap<>();
 
@@ -54,11 +55,17 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
 
     private record Parked(long deadlineNanos, List<Request> requests) {}
 
-    TransactionStateMachine(TransactionCore core, Clock clock, Markers markers, TransactionOutcomes outcomes) {
+    TransactionStateMachine(
+            TransactionCore core,
+            Clock clock,
+            Markers markers,
+            TransactionOutcomes outcomes,
+            BooleanSupplier commitsParked) {
         this.core = core;
         this.clock = clock;
         this.markers = markers;
         this.outcomes = outcomes;
+        this.commitsParked = commitsParked;
     }
 
     /**
@@ -87,9 +94,12 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
         });
     }
 
-    /** Runs the request now, or once the id's previous transaction needs no more markers. */
+    /**
+     * Runs the request now, or once the id's previous transaction needs no more markers and its current one may commit.
+     */
     void afterMarkers(String id, Runnable request, Consumer<FlotillaError> onFailure) {
-        if (!core.needsMarkers(id)) {
+        boolean awaitsCheckpoint = commitsParked.getAsBoolean() && core.hasOngoing(id);
+        if (!core.needsMarkers(id) && !awaitsCheckpoint) {
             request.run();
             return;
         }
@@ -110,6 +120,11 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
         }
     }
 
+    /** Runs the requests that waited only for a checkpoint. */
+    void resume() {
+        parked.keySet().stream().filter(id -> !core.needsMarkers(id)).toList().forEach(this::unpark);
+    }
+
     @Override
     public void replay(long offset, CoordinatorRecord record) {
         core.replay(record);
@@ -117,6 +132,7 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
 
     @Override
     public CoordinatorResult<?> onLoaded(MetadataImage image) {
+        core.fenceBefore(image.brokerConfigs().restoredGeneration());
         return run(TransactionCore::loaded, (ended, failed) -> {}); // the previous coordinator has counted them
     }
 

@@ -48,6 +48,7 @@ public final class TransactionCore {
     private final Set<String> unusedEpochs = new TreeSet<>();
 
     private long expirationCheckNanos;
+    private long restoredGeneration;
 
     /** @param quota shared by all cores of a broker */
     public TransactionCore(TransactionSettings settings, TransactionQuota quota) {
@@ -63,11 +64,31 @@ public final class TransactionCore {
         ids.apply(id, value == null ? null : TransactionSerde.decode(id, value));
     }
 
+    /**
+     * Fences the producer ids of earlier generations, and aborts their transactions. Even a producer that was idle at
+     * the restored checkpoint may be in a transaction that has lost records. Call it before {@link #loaded}.
+     */
+    public void fenceBefore(long generation) {
+        restoredGeneration = generation;
+    }
+
+    private boolean predatesRestore(ProducerIdAndEpoch producer) {
+        return restoredGeneration > 0 && producer.generation() < restoredGeneration;
+    }
+
+    private Optional<FlotillaError> checkProducer(TransactionalIdState state, ProducerIdAndEpoch producer) {
+        return predatesRestore(producer)
+                ? Optional.of(TransactionErrors.restored(state.id(), producer))
+                : TransactionErrors.checkProducer(state, producer);
+    }
+
     /** Ends the replay, resends missing markers, and returns the number of ids. */
     public TransactionDecision<Integer> loaded(EventTime now) {
         for (TransactionalIdState state : ids.all()) {
             ids.sendMarkers(state);
-            if (state.ongoing() != null) {
+            if (state.ongoing() != null && predatesRestore(state.producer())) {
+                timeouts.start(state.id(), now.nanos(), state.needsMarkers() ? BLOCKED_TIMEOUT_MS : 0);
+            } else if (state.ongoing() != null) {
                 long elapsedMs = Math.max(0, now.expiryMs() - state.ongoing().startMs());
                 timeouts.start(state.id(), now.nanos(), Math.max(0, state.timeoutMs() - elapsedMs));
             }
@@ -201,7 +222,7 @@ public final class TransactionCore {
         if (state == null) {
             return ids.reject(TransactionErrors.unknownProducer(request.transactionalId(), request.producer()));
         }
-        Optional<FlotillaError> error = TransactionErrors.checkProducer(state, request.producer());
+        Optional<FlotillaError> error = checkProducer(state, request.producer());
         if (error.isEmpty() && !isEnlisted(request)) {
             error = checkNewParticipants(state, request);
             if (error.isEmpty()) {
@@ -290,7 +311,7 @@ public final class TransactionCore {
         if (last != null && last.transaction().producer().equals(request.producer()) && state.isEpochFresh()) {
             return endAgain(state, last, request);
         }
-        Optional<FlotillaError> error = TransactionErrors.checkProducer(state, request.producer());
+        Optional<FlotillaError> error = checkProducer(state, request.producer());
         if (error.isPresent()) {
             return ids.reject(error.get());
         } else if (state.ongoing() == null && (request.commit() || !request.bumpEpoch())) {
@@ -392,7 +413,7 @@ public final class TransactionCore {
             return ids.accept(false);
         }
         boolean mayJoin = state.isEpochFresh()
-                && TransactionErrors.checkProducer(state, writes.producer()).isEmpty()
+                && checkProducer(state, writes.producer()).isEmpty()
                 && writes.belongTo(current(state, now).withParticipants(writes.participant()));
         if (mayJoin) {
             add(state, writes.participant(), revision, now);
@@ -464,6 +485,11 @@ public final class TransactionCore {
     public boolean predates(String id, long generation) {
         TransactionalIdState state = ids.get(id);
         return state != null && state.producer().generation() < generation;
+    }
+
+    public boolean hasOngoing(String id) {
+        TransactionalIdState state = ids.get(id);
+        return state != null && state.ongoing() != null;
     }
 
     /** Whether the id's previous transaction still needs markers. */

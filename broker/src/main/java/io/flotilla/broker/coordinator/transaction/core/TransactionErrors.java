@@ -63,6 +63,12 @@ public final class TransactionErrors {
                         + state.timeoutMs() + " ms");
     }
 
+    static FlotillaError restored(String id, ProducerIdAndEpoch producer) {
+        return FlotillaError.notApplied(
+                ErrorCode.PRODUCER_FENCED,
+                producer + " of " + name(id) + " was fenced by a restore from a checkpoint; initialize a new producer");
+    }
+
     static FlotillaError invalidState(TransactionalIdState state, boolean commit) {
         return FlotillaError.notApplied(
                 ErrorCode.INVALID_TXN_STATE,

@@ -36,6 +36,7 @@ class TransactionCoreTest {
     private TransactionCore core = new TransactionCore(SETTINGS, quota);
     private long nowMs = DAY_MS;
     private long spareId = 100;
+    private long restoredGeneration;
 
     TransactionCoreTest() {
         apply(core.loaded(now()));
@@ -81,6 +82,53 @@ class TransactionCoreTest {
                         .generation())
                 .as("the producer whose transaction timed out")
                 .isEqualTo(1);
+    }
+
+    @Test
+    void restoreOfACheckpointFinishesTheDecidedTransactionAndAbortsTheOngoingOne() {
+        spareId = TransactionalProducerIds.of(100, 0);
+        ProducerIdAndEpoch first = init();
+        enlist(first, ORDERS);
+        ProducerIdAndEpoch second = end(first, true, true).value();
+        enlist(second, BILLS);
+
+        restoreCheckpoint();
+
+        assertThat(markers.get(ID).committed()).isTrue();
+        assertThat(mustAbort(first, ORDERS)).isFalse();
+        commitMarkers();
+        assertRejected(end(second, true, true), ErrorCode.PRODUCER_FENCED);
+        after(1_000);
+        assertThat(markers.get(ID).committed()).isFalse();
+        assertThat(markers.get(ID).transaction().participants()).isEqualTo(BILLS);
+    }
+
+    @Test
+    void restoreOfACheckpointFencesAProducerThatWasIdleButNotItsSuccessor() {
+        spareId = TransactionalProducerIds.of(100, 0);
+        ProducerIdAndEpoch survivor = init();
+
+        restoreCheckpoint();
+
+        assertThat(mustAbort(survivor, ORDERS)).isTrue();
+        assertRejected(enlist(survivor, BILLS), ErrorCode.PRODUCER_FENCED);
+        ProducerIdAndEpoch successor = init();
+        enlist(successor, BILLS);
+        failOver();
+        after(1_000);
+        assertThat(end(successor, true, true).error()).isNull();
+    }
+
+    @Test
+    void commitOfALostTransactionIsNotTakenForARetry() {
+        spareId = TransactionalProducerIds.of(100, 0);
+        ProducerIdAndEpoch survivor = init();
+        enlist(survivor, ORDERS);
+        end(survivor, true, false);
+
+        restoreCheckpoint();
+
+        assertRejected(end(survivor, true, false), ErrorCode.PRODUCER_FENCED);
     }
 
     @Test
@@ -407,7 +455,15 @@ class TransactionCoreTest {
         core.release();
         core = new TransactionCore(SETTINGS, quota);
         log.forEach(core::replay);
+        core.fenceBefore(restoredGeneration);
         apply(core.loaded(now()));
+    }
+
+    private void restoreCheckpoint() {
+        restoredGeneration = 1;
+        spareId = TransactionalProducerIds.of(100 + MetadataImage.REVISIONS_PER_RECOVERY, 0);
+        markers.clear();
+        failOver();
     }
 
     private <R> TransactionDecision<R> apply(TransactionDecision<R> decision) {
