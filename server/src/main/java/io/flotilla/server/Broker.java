@@ -115,7 +115,7 @@ public final class Broker {
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
         addMetadataListeners();
-        this.remote = base.ports.remote().map(ports -> new RemoteEngine(base, ports));
+        this.remote = base.ports.remote().map(ports -> new RemoteEngine(base, ports, transactions));
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
         HealthReporter health =
                 new HealthReporter(probes, logs, () -> engine.fetcher().unreachableBrokers(sessionNanos));

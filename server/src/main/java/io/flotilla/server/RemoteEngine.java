@@ -40,7 +40,7 @@ final class RemoteEngine {
     private final List<Runnable> onStart = new ArrayList<>();
     private final List<Runnable> onStop = new ArrayList<>();
 
-    RemoteEngine(BrokerContext base, RemotePorts ports) {
+    RemoteEngine(BrokerContext base, RemotePorts ports, TransactionEngine transactions) {
         this.base = base;
         this.ports = ports;
         if (ports.store() instanceof MetricGroup requests) {
@@ -62,7 +62,7 @@ final class RemoteEngine {
         wireReads();
 
         saver = newSaver();
-        wireBackup();
+        wireBackup(new CheckpointEngine(base, hosted, generation, saver, transactions));
     }
 
     private static CurrentGeneration generation(BrokerContext base, RemotePorts ports, InternalTopicCreator topic) {
@@ -112,7 +112,13 @@ final class RemoteEngine {
         return saver;
     }
 
-    private void wireBackup() {}
+    private void wireBackup(CheckpointEngine checkpoints) {
+        onStart.add(checkpoints.scheduler::start);
+        onStop.add(checkpoints.scheduler::stop);
+        if (ports.settings().backupIntervalMs() > 0) {
+            metrics.add(checkpoints);
+        }
+    }
 
     void start() {
         onStart.forEach(Runnable::run);

@@ -37,7 +37,7 @@ final class TransactionEngine {
     private final GrpcPeerClient peers;
 
     final Router<ForwardTransactionRequest, ForwardTransactionResponse> router;
-    private final TransactionCoordinatorService coordinator;
+    final TransactionCoordinatorService coordinator;
 
     TransactionEngine(BrokerContext base) {
         this.base = base;

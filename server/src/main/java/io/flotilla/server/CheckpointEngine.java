@@ -1,0 +1,77 @@
+package io.flotilla.server;
+
+import io.flotilla.broker.coordinator.manifest.CurrentGeneration;
+import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.remote.checkpoint.CheckpointHandler;
+import io.flotilla.broker.remote.checkpoint.CheckpointPorts;
+import io.flotilla.broker.remote.checkpoint.CheckpointScheduler;
+import io.flotilla.broker.remote.save.LogSaver;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.proto.internal.v1.CheckpointServiceGrpc;
+import io.flotilla.proto.internal.v1.CheckpointStepRequest;
+import io.flotilla.proto.internal.v1.CheckpointStepResponse;
+import io.flotilla.proto.internal.v1.RetainedCheckpoints;
+import io.flotilla.proto.v1.DescribeQuorumResponse;
+import io.flotilla.server.metrics.MetricGroup;
+import io.flotilla.server.metrics.Readings;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/** Assembles both sides of the checkpoint rounds, and reports their metrics. */
+final class CheckpointEngine implements MetricGroup {
+    private static final CallContext CALLER = CallContext.internal("checkpoint");
+    /** Changes nothing, so retaining it only confirms the shard's leadership. */
+    private static final RetainedCheckpoints NO_CHANGE =
+            RetainedCheckpoints.newBuilder().setNewest(-1).build();
+
+    final CheckpointScheduler scheduler;
+    private final CheckpointHandler handler;
+
+    CheckpointEngine(
+            BrokerContext base,
+            CoordinatorHost.Hosted<ManifestCoordinator> manifests,
+            CurrentGeneration generation,
+            LogSaver saver,
+            TransactionEngine transactions) {
+        var router = manifests.serve(
+                CheckpointServiceGrpc.getCheckpointStepMethod(),
+                CheckpointStepRequest::getClusterId,
+                (coordinator, request) -> handle(request));
+        var ports = new CheckpointPorts(
+                base.config.nodeId(),
+                base.ports.remote().orElseThrow(),
+                base.clock,
+                base.applied::image,
+                revision -> base.revisions.await(revision, CALLER),
+                () -> base.forwarder
+                        .describeQuorum(CALLER)
+                        .thenApply(DescribeQuorumResponse::getMetadataRevision)
+                        .toCompletableFuture(),
+                generation,
+                () -> manifests.coordinator.retain(0, NO_CHANGE),
+                (broker, request, timeoutMs) ->
+                        router.send(new InFlightCalls.Target(broker, List.of()), request, timeoutMs));
+        this.scheduler = new CheckpointScheduler(ports);
+        this.handler = new CheckpointHandler(
+                ports, base.ports.metadataLoop(), saver, transactions.coordinator, manifests.coordinator);
+        base.applied.addListeners(handler);
+    }
+
+    private CompletableFuture<CheckpointStepResponse> handle(CheckpointStepRequest request) {
+        return handler.handle(request);
+    }
+
+    @Override
+    public void read(Readings readings) {
+        readings.gauge(
+                "backup_checkpoint_age_seconds",
+                "Age of the newest checkpoint; the broker's uptime if it knows of none.",
+                Map.of(),
+                handler.ageMs() / 1_000.0);
+        readings.counter("backup_checkpoints_total", "Checkpoints that this broker has taken.", scheduler.taken());
+        readings.counter(
+                "backup_failed_rounds_total", "Checkpoint rounds that this broker has abandoned.", scheduler.failed());
+    }
+}
