@@ -31,6 +31,7 @@ public record RemoteConfig(URI uri, Optional<URI> endpoint, Optional<String> reg
     static void check(ServerProperties properties, List<String> problems) {
         for (ServerKey key : List.of(ServerKey.REMOTE_STORAGE_ENDPOINT, ServerKey.BACKUP_INTERVAL_MS)) {
             if (properties.isGiven(key)
+                    && properties.isValid(key)
                     && !properties.text(key).matches("0?")
                     && !properties.hasValue(ServerKey.REMOTE_STORAGE_URI)) {
                 problems.add(key.key() + " needs remote.storage.uri");

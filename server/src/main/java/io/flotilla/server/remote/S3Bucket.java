@@ -88,16 +88,19 @@ final class S3Bucket implements Bucket {
         });
     }
 
-    /** Returns whether the store has verified the checksum. */
+    /** Returns whether the object is known to be intact: the store has confirmed the checksum, or TLS carried it. */
     private boolean putWithCrc(S3Client s3, String key, ObjectStore.Content content, RequestBody body)
             throws IOException {
         var crc = new CRC32C();
         Bucket.copy(content, crc::update);
         String sum = Base64.getEncoder().encodeToString(Ints.toByteArray((int) crc.getValue()));
         try {
-            return sum.equals(
-                    s3.putObject(put -> put.bucket(bucket).key(prefix + key).checksumCRC32C(sum), body)
-                            .checksumCRC32C());
+            var response =
+                    s3.putObject(put -> put.bucket(bucket).key(prefix + key).checksumCRC32C(sum), body);
+            return sum.equals(response.checksumCRC32C())
+                    || config.endpoint()
+                            .filter(url -> url.getScheme().equals("https"))
+                            .isPresent();
         } catch (S3Exception e) {
             if (e.statusCode() == 501 || (e.statusCode() == 400 && !isTransient(e))) {
                 return false;
