@@ -250,3 +250,9 @@ ensure_engine() {
     sleep 0.2
   done
 }
+
+# The S3 server of the tests and benchmarks, from conda-forge.
+fetch_seaweedfs() {
+  local prefix=$FLOTILLA_ROOT/target/seaweedfs
+  [ -x "$prefix/bin/weed" ] || micromamba create -q -y -p "$prefix" --override-channels -c conda-forge seaweedfs=4.18
+}

@@ -194,6 +194,7 @@ report_left_out() {
   ! $checks || command -v shellcheck >/dev/null || say "left out: shellcheck, which is not installed"
   if $fast; then say "left out: multi-process smoke tests"; fi
   $full || say "left out: slow tests, the full multi-process suite (with ssh hosts), the examples, the console, the simulator"
+  ! $full || [ -x target/seaweedfs/bin/weed ] || say "left out: the tests against S3, which need SeaweedFS from conda-forge"
   $with_packages || say "left out: packages"
   grep '^left out: ' "$log" || true
   $containers || say "left out: container tests"
@@ -251,6 +252,7 @@ install_tools() {
   fi
   $full || return 0
   ensure_host_tools
+  fetch_seaweedfs || say "could not install SeaweedFS with micromamba"
   fetch_kafka || die "could not download Kafka's jars"
   if $kafka && [[ -z $share || $plan == */FlinkExactlyOnceTest.java* ]]; then
     fetch_flink || die "could not download Flink's jars"

@@ -22,11 +22,23 @@ public final class TcpProxy implements AutoCloseable {
     private final int target;
     private final List<Socket> open = new ArrayList<>();
     private @Nullable ServerSocket listener;
+    private volatile Filter filter = Filter.NONE;
+
+    /** Sees each chunk before it is forwarded. It may change it, block, or throw to reset the connection. */
+    public interface Filter {
+        Filter NONE = (toTarget, bytes, length) -> {};
+
+        void apply(boolean toTarget, byte[] bytes, int length) throws IOException;
+    }
 
     public TcpProxy(int port, int target) {
         this.port = port;
         this.target = target;
         accept();
+    }
+
+    public void filter(Filter next) {
+        filter = next;
     }
 
     /** Accepts connections again after {@link #refuse}. */
@@ -72,8 +84,8 @@ public final class TcpProxy implements AutoCloseable {
                 Socket client = bound.accept();
                 Socket server = new Socket();
                 if (connect(client, server)) {
-                    start("to", () -> forward(client, server));
-                    start("from", () -> forward(server, client));
+                    start("to", () -> forward(client, server, true));
+                    start("from", () -> forward(server, client, false));
                 }
             } catch (IOException e) {
                 return; // the listener was closed
@@ -98,11 +110,12 @@ public final class TcpProxy implements AutoCloseable {
         return true;
     }
 
-    private void forward(Socket from, Socket to) {
+    private void forward(Socket from, Socket to, boolean toTarget) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try (InputStream in = from.getInputStream();
                 OutputStream out = to.getOutputStream()) {
             for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+                filter.apply(toTarget, buffer, read);
                 out.write(buffer, 0, read);
             }
         } catch (IOException e) {
