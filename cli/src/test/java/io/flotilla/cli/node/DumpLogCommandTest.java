@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.broker.remote.format.RemoteObjectFormat;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.directory.DirectorySettings;
 import io.flotilla.broker.storage.directory.LogDirectory;
@@ -20,6 +21,8 @@ import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.KafkaBatchBuilder;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.TransactionMarker;
+import io.flotilla.proto.internal.v1.RemoteChunk;
+import io.flotilla.proto.internal.v1.RemoteFooter;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -28,6 +31,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -207,6 +211,22 @@ class DumpLogCommandTest {
         assertThat(run("--deep", directory)).isZero();
         assertThat(Files.readAllBytes(segment)).isEqualTo(before);
         assertThat(directory.resolve(".clean-stop")).exists();
+    }
+
+    @Test
+    void dumpsAndVerifiesTieredObjects(@TempDir Path bucket) throws IOException {
+        byte[] batches = Files.readAllBytes(segment);
+        byte[] footer = RemoteObjectFormat.encodeFooter(RemoteFooter.newBuilder()
+                .setTopic("orders")
+                .addChunks(RemoteChunk.newBuilder().setSizeBytes(batches.length))
+                .build());
+        Path object = Files.write(bucket.resolve("0.remote"), batches);
+        assertThat(run("--verify", bucket)).isOne();
+
+        Files.write(object, footer, StandardOpenOption.APPEND);
+        assertThat(run("--verify", bucket)).isZero();
+        assertThat(run("--deep", object)).isZero();
+        assertThat(output.toString()).contains("topic: orders", "value: second");
     }
 
     @Test

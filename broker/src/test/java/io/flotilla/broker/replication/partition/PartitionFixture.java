@@ -15,6 +15,7 @@ import io.flotilla.broker.replication.partition.context.PartitionSettings;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.context.RejectedProducers;
+import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.follower.FollowerAssignment;
 import io.flotilla.broker.replication.partition.replication.FollowerStream;
@@ -87,6 +88,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     final Partition partition;
     final Flusher flusher;
     final DirectorySpace space;
+    Consumer<TieredLeader> tiering = leader -> {};
     private final ArrayDeque<Runnable> syncs = new ArrayDeque<>();
     private final ArrayDeque<Runnable> logFiles = new ArrayDeque<>();
     private boolean syncsHeld;
@@ -122,7 +124,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 logFiles::add,
                 new Validators(validations::add, largeValidations::add, compressors),
                 transactions,
-                leader -> {});
+                leader -> tiering.accept(leader));
         PartitionConfig config = new PartitionConfig(
                 new PartitionId(new TopicId(new UUID(1, 1)), 0),
                 storage.log(),
