@@ -1,15 +1,24 @@
 package io.flotilla.cli.node;
 
+import com.google.common.base.Joiner;
+import com.google.common.collect.Maps;
+import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.Table;
+import io.flotilla.client.Admin;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.quorum.raft.storage.StoragePreflight;
+import io.flotilla.server.backup.BucketBackup;
+import io.flotilla.server.backup.CheckpointRestore;
+import io.flotilla.server.backup.CheckpointVerifier;
 import io.flotilla.server.backup.ClusterBackup;
 import io.flotilla.server.backup.Manifest;
 import io.flotilla.server.backup.NodeBackup;
 import io.flotilla.server.backup.NodeRestore;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.ServerProperties;
+import io.flotilla.server.remote.ObjectStoreClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -18,18 +27,26 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** Backs up and restores stopped nodes; see docs/operate/backup.md. */
-@Command(name = "backup", description = "Back up the directories of a stopped node, verify a backup, or restore it.")
+@Command(
+        name = "backup",
+        description = "List, verify and restore checkpoints in remote storage, or copies of stopped nodes.")
 public final class BackupCommand {
+    private static final String SELECTOR = "latest|ID|TIME";
+    private static final String ANY_CLUSTER = "_any_";
+
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
@@ -56,6 +73,63 @@ public final class BackupCommand {
         }
     }
 
+    /** The remote storage that is read, for which no node's file is needed. */
+    static final class BucketOptions {
+        @Option(
+                names = {"-c", "--config"},
+                paramLabel = "FILE",
+                description = "a node's server.properties")
+        private @Nullable Path file;
+
+        @Option(
+                names = "--override",
+                paramLabel = "KEY=VALUE",
+                description = "override a key of the file; without a file, give remote.storage.uri")
+        private Map<String, String> overrides = new LinkedHashMap<>();
+
+        @Option(names = "--checkpoint", paramLabel = SELECTOR, description = "this checkpoint only")
+        private @Nullable String checkpoint;
+
+        NodeConfig load() throws ConfigException {
+            if (file != null) {
+                return NodeConfig.load(file, overrides, System.getenv());
+            }
+            Map<String, String> keys = new LinkedHashMap<>(Map.of(
+                    "process.roles",
+                    "broker",
+                    "node.id",
+                    "0",
+                    "cluster.id",
+                    ANY_CLUSTER,
+                    "log.dirs",
+                    "unused",
+                    "controller.quorum.bootstrap.servers",
+                    "unused:1"));
+            overrides.keySet().stream()
+                    .filter(key -> key.matches("cluster\\.id|remote\\..*"))
+                    .forEach(key -> keys.put(key, overrides.get(key)));
+            return NodeConfig.of(
+                    "--override",
+                    ServerProperties.of(
+                            "--override",
+                            keys,
+                            Maps.filterKeys(System.getenv(), name -> name.matches("FLOTILLA_(CLUSTER_ID|REMOTE_.*)"))));
+        }
+    }
+
+    /** What is restored. */
+    static final class Source {
+        @Option(names = "--from", required = true, paramLabel = "DIR", description = "a copy of stopped nodes")
+        private @Nullable Path backup;
+
+        @Option(
+                names = "--checkpoint",
+                required = true,
+                paramLabel = SELECTOR,
+                description = "a checkpoint in remote storage; the same on every node")
+        private String checkpoint = "";
+    }
+
     /** Whether the other nodes are restored too. */
     static final class Scope {
         @Option(
@@ -63,7 +137,7 @@ public final class BackupCommand {
                 required = true,
                 paramLabel = "N",
                 description = "restore the whole cluster: 1 the first time, higher each later time,"
-                        + " and the same on every node")
+                        + " and the same on every node; optional with --checkpoint")
         private int generation;
 
         @Option(
@@ -86,14 +160,89 @@ public final class BackupCommand {
         print(List.of(NodeBackup.create(node.load(), backup, Instant.ofEpochMilli(new SystemClock().wallMs()))));
     }
 
+    @Command(name = "list", description = "List the checkpoints in remote storage, or describe one.")
+    void list(@Mixin BucketOptions options) throws IOException, ConfigException, CommandFailure {
+        NodeConfig config = options.load();
+        try (ObjectStoreClient store = store(config)) {
+            BucketBackup bucket = bucket(store, config);
+            if (options.checkpoint != null) {
+                describe(bucket.load(bucket.select(options.checkpoint)));
+                return;
+            }
+            Table table = new Table("CHECKPOINT", "TIME", "CLUSTER");
+            bucket.list().forEach(entry -> table.row(entry.id(), entry.time(), bucket.clusterId()));
+            table.print(spec.commandLine().getOut());
+        }
+    }
+
+    /** start-cluster.sh reads these lines. */
+    private void describe(BucketBackup.Loaded saved) {
+        say("Checkpoint: " + saved.entry());
+        say("Cluster:    " + saved.image().clusterId());
+        say("Brokers:    " + Joiner.on(' ').join(saved.image().brokers().byId().keySet()));
+        say("Partitions: " + saved.checkpoint().getPartitions());
+        say("LogBytes:   " + saved.checkpoint().getLogBytes());
+    }
+
+    private static ObjectStoreClient store(NodeConfig config) throws CommandFailure {
+        return ObjectStoreClient.open(config.remote()
+                .orElseThrow(() ->
+                        new CommandFailure("remote.storage.uri is not set; give it in --config or with --override")));
+    }
+
+    private static BucketBackup bucket(ObjectStoreClient store, NodeConfig config) throws IOException {
+        return BucketBackup.open(store, Optional.of(config.clusterId()).filter(id -> !id.equals(ANY_CLUSTER)));
+    }
+
+    private void verifyCheckpoint(BucketOptions options) throws IOException, ConfigException, CommandFailure {
+        NodeConfig config = options.load();
+        try (ObjectStoreClient store = store(config)) {
+            BucketBackup bucket = bucket(store, config);
+            BucketBackup.Loaded saved =
+                    bucket.load(bucket.select(options.checkpoint == null ? "latest" : options.checkpoint));
+            describe(saved);
+            CheckpointVerifier.Report report = CheckpointVerifier.verify(bucket, saved);
+            say("Tiered:     " + report.tieredObjects() + " objects");
+            say("Orphans:    " + report.orphans().size());
+            report.orphans().forEach(key -> say("  " + store.uri(key)));
+            if (!report.defects().isEmpty()) {
+                throw new CommandFailure(String.join("\n", report.defects()));
+            }
+            say("Every object of this checkpoint is intact.");
+        }
+    }
+
+    @Command(
+            name = "adopt",
+            description = "Let a restored cluster delete the original's checkpoints and objects."
+                    + " The original must never run again.")
+    void adopt(@Mixin ClusterOptions cluster) throws IOException, CommandFailure {
+        try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            List<String> adopted = admin.adoptRemoteStorage();
+            say(adopted.isEmpty() ? "There is no earlier generation." : "Adopted the generations " + adopted + ".");
+        }
+    }
+
     @Command(
             name = "verify",
-            description = "Check every checksum, and that the nodes form one consistent backup of a cluster.")
+            description = "Check every checksum of a checkpoint (by default the latest), and list orphans."
+                    + " With DIR, check that copy, and that its nodes are consistent.")
     void verify(
-            @Parameters(paramLabel = "DIR", description = "the backup") Path backup,
+            @Parameters(paramLabel = "DIR", arity = "0..1", description = "a copy of stopped nodes") @Nullable
+                    Path backup,
             @Option(names = "--node", paramLabel = "ID", description = "check only this node's checksums") @Nullable
-                    Integer node)
-            throws IOException {
+                    Integer node,
+            @Mixin BucketOptions options)
+            throws IOException, ConfigException, CommandFailure {
+        if (backup == null) {
+            require(node == null, "verify", "--node needs DIR");
+            verifyCheckpoint(options);
+            return;
+        }
+        require(
+                options.file == null && options.checkpoint == null && options.overrides.isEmpty(),
+                "verify",
+                "DIR excludes --config, --override and --checkpoint");
         if (node != null) {
             print(List.of(ClusterBackup.verifyNode(backup, node)));
             return;
@@ -111,27 +260,49 @@ public final class BackupCommand {
     @Command(name = "restore", description = "Fill the empty directories of a stopped node from a backup.")
     void restore(
             @Mixin NodeOptions node,
-            @Option(names = "--from", required = true, paramLabel = "DIR", description = "the backup") Path backup,
-            @ArgGroup(multiplicity = "1") Scope scope,
+            @ArgGroup(multiplicity = "1") Source source,
+            @ArgGroup @Nullable Scope scope,
             @Option(
                             names = "--keep-voters",
                             description = "with --generation: the voters are those of the backup,"
                                     + " not of controller.quorum.voters")
                     boolean keepVoters)
-            throws IOException, CommandFailure {
+            throws IOException, CommandFailure, InterruptedException {
+        boolean rejoin = scope != null && scope.rejoin;
+        OptionalInt generation = scope == null ? OptionalInt.empty() : OptionalInt.of(scope.generation);
+        require(source.backup == null || scope != null, "restore", "--from needs --generation or --rejoin");
+        require(source.backup != null || !(rejoin || keepVoters), "restore", "--rejoin and --keep-voters need --from");
         NodeConfig config = node.load();
-        NodeRestore restore = new NodeRestore(config, backup);
-        if (scope.rejoin) {
-            restore.rejoin();
+        if (source.backup == null) {
+            try (ObjectStoreClient store = store(config)) {
+                sayRestored(
+                        config,
+                        new CheckpointRestore(config, bucket(store, config))
+                                .run(source.checkpoint, generation, this::say));
+            }
+        } else if (rejoin) {
+            new NodeRestore(config, source.backup).rejoin();
             say("Restored the logs of node " + config.nodeId() + ". Start it.");
         } else {
-            restore.withCluster(scope.generation, keepVoters).forEach(this::say);
-            say("Restored node " + config.nodeId() + " in generation " + scope.generation
-                    + ". Start the nodes once all of them are restored.");
+            new NodeRestore(config, source.backup)
+                    .withCluster(generation.orElseThrow(), keepVoters)
+                    .forEach(this::say);
+            sayRestored(config, generation.orElseThrow());
         }
         if (config.joinsQuorum()
                 && !StoragePreflight.isFormatted(config.quorum().metadataDir())) {
             say("This controller is not a voter. Once it runs, add it with flotilla metadata-quorum add-controller.");
+        }
+    }
+
+    private void sayRestored(NodeConfig config, int generation) {
+        say("Restored node " + config.nodeId() + " in generation " + generation
+                + ". Start the nodes once all of them are restored.");
+    }
+
+    private void require(boolean holds, String command, String usageError) {
+        if (!holds) {
+            throw new ParameterException(spec.subcommands().get(command), usageError);
         }
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.server.backup;
 
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.quorum.raft.storage.DurableFiles;
 import io.flotilla.server.config.NodeConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,10 +66,46 @@ public final class NodeDirectories {
         }
     }
 
+    static boolean isMarked(Path directory) {
+        return Files.exists(directory.resolve(RESTORE_MARKER));
+    }
+
+    /** Accepts what an interrupted restore has left. */
+    void requireEmpty(List<Path> targets) throws IOException {
+        for (Path directory : targets) {
+            List<Path> contents = contents(directory);
+            if (!contents.isEmpty() && !isMarked(directory)) {
+                throw new IOException(directory + " is not empty: it holds "
+                        + contents.get(0).getFileName() + "; stop the node, and move the contents elsewhere");
+            }
+        }
+    }
+
+    /**
+     * Marks the directories with the generation, if any, and deletes only what an interrupted restore has left in them.
+     */
+    void beginRestore(List<Path> targets, String generation) throws IOException {
+        requireEmpty(targets);
+        for (Path directory : targets) {
+            DurableFiles.createDirectories(directory);
+            for (Path leftover : contents(directory)) {
+                FileTrees.delete(leftover);
+            }
+            DurableFiles.replace(directory.resolve(RESTORE_MARKER), generation);
+        }
+    }
+
+    static void finishRestore(List<Path> targets) throws IOException {
+        for (Path directory : targets) {
+            Files.delete(directory.resolve(RESTORE_MARKER));
+            DurableFiles.syncDirectory(directory);
+        }
+    }
+
     /** Throws if a restore was interrupted: the node must not start on part of its data. */
     public void refuseUnfinishedRestore() throws IOException {
         for (Path directory : all()) {
-            if (Files.exists(directory.resolve(RESTORE_MARKER))) {
+            if (isMarked(directory)) {
                 throw new IOException(
                         "the restore of " + directory + " did not complete; run flotilla backup restore again");
             }

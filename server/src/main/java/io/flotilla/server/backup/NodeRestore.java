@@ -66,7 +66,7 @@ public final class NodeRestore {
         }
         begin(directories.logs, "");
         extractLogs(manifest);
-        finish(directories.logs);
+        NodeDirectories.finishRestore(directories.logs);
     }
 
     /**
@@ -85,12 +85,12 @@ public final class NodeRestore {
             if (manifest != null) {
                 checkLogDirs(manifest);
             }
-            List<Voter> voters = keepVoters ? cluster.voters() : configuredVoters();
+            List<Voter> voters = keepVoters ? cluster.voters() : configuredVoters(config);
             Optional<Voter> own = self(voters);
             if (own.isPresent()) {
                 checkAddress(own.get());
             }
-            refuseRunningControllers(voters);
+            refuseRunningControllers(config, voters);
             begin(directories.all(), Integer.toString(generation));
             if (manifest != null) {
                 extractLogs(manifest);
@@ -106,7 +106,7 @@ public final class NodeRestore {
             if (Files.isWritable(folder)) {
                 DurableFiles.replace(usedGenerationFile(), generation + "\n");
             }
-            finish(directories.all());
+            NodeDirectories.finishRestore(directories.all());
             List<String> notes = new ArrayList<>();
             if (manifest == null && config.broker()) {
                 notes.add("The backup has no folder for this node, so it starts without logs.");
@@ -119,7 +119,7 @@ public final class NodeRestore {
         }
     }
 
-    private List<Voter> configuredVoters() {
+    static List<Voter> configuredVoters(NodeConfig config) {
         return config.quorum().voters().entrySet().stream()
                 .map(voter -> new Voter(
                         voter.getKey(),
@@ -164,7 +164,7 @@ public final class NodeRestore {
         long used = ofBackup;
         boolean interrupted = false;
         for (Path directory : directories.all()) {
-            interrupted |= isMarked(directory)
+            interrupted |= NodeDirectories.isMarked(directory)
                     && Files.readString(directory.resolve(NodeDirectories.RESTORE_MARKER))
                             .equals(Integer.toString(generation));
         }
@@ -183,7 +183,7 @@ public final class NodeRestore {
     }
 
     /** Running voters would find the restored quorum, and stop in its favour. */
-    private void refuseRunningControllers(List<Voter> voters) throws IOException {
+    static void refuseRunningControllers(NodeConfig config, List<Voter> voters) throws IOException {
         List<Endpoint> controllers = new ArrayList<>(config.quorum().controllers());
         voters.forEach(voter -> controllers.add(new Endpoint(voter.host(), voter.port())));
         for (Endpoint controller : controllers) {
@@ -203,41 +203,14 @@ public final class NodeRestore {
         }
     }
 
-    private static boolean isMarked(Path directory) {
-        return Files.exists(directory.resolve(NodeDirectories.RESTORE_MARKER));
-    }
-
-    /**
-     * Marks the directories with the generation, if any, and deletes only what an interrupted restore has left in them.
-     */
     private void begin(List<Path> targets, String generation) throws IOException {
         directories.requireOutside(backup);
-        for (Path directory : targets) {
-            List<Path> contents = directories.contents(directory);
-            if (!contents.isEmpty() && !isMarked(directory)) {
-                throw new IOException(directory + " is not empty: it holds "
-                        + contents.get(0).getFileName() + "; stop the node, and move the contents elsewhere");
-            }
-        }
-        for (Path directory : targets) {
-            DurableFiles.createDirectories(directory);
-            for (Path leftover : directories.contents(directory)) {
-                FileTrees.delete(leftover);
-            }
-            DurableFiles.replace(directory.resolve(NodeDirectories.RESTORE_MARKER), generation);
-        }
+        directories.beginRestore(targets, generation);
     }
 
     private void extractLogs(Manifest manifest) throws IOException {
         for (int i = 0; i < manifest.logDirs(); i++) {
             FileTrees.extract(folder, manifest, Manifest.logFolder(i), directories.logs.get(i));
-        }
-    }
-
-    private static void finish(List<Path> targets) throws IOException {
-        for (Path directory : targets) {
-            Files.delete(directory.resolve(NodeDirectories.RESTORE_MARKER));
-            DurableFiles.syncDirectory(directory);
         }
     }
 }

@@ -1,4 +1,6 @@
-/** Copies the directories of stopped nodes, and restores them. Must not know a running node. */
+/**
+ * Copies the directories of stopped nodes, and restores them from a copy or a checkpoint. Must not know a running node.
+ */
 @NullMarked
 package io.flotilla.server.backup;
 

@@ -39,8 +39,8 @@ record DirectoryMetadata(
     static final String LOCK = ".lock";
 
     private static final String SET_ASIDE = ".unknown-";
-    private static final Set<String> HARMLESS =
-            Set.of(LOCK, "lost+found", "__metadata", "bootstrap.properties", "voters", "remote-cache");
+    private static final Set<String> HARMLESS = Set.of(
+            LOCK, "lost+found", "__metadata", "bootstrap.properties", "voters", "remote-cache", "restore-in-progress");
 
     static DirectoryMetadata load(Disk disk, DirectorySettings settings, Executor recovery) {
         disk.syncDirectory(""); // after a crash, a rename may not be durable yet

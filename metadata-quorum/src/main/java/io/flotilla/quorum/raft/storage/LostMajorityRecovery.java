@@ -62,6 +62,11 @@ public final class LostMajorityRecovery implements AutoCloseable {
         }
     }
 
+    /** The last entry of a snapshot, and the highest term that its voter has seen. */
+    public record Position(long term, long index, long termMax) {
+        public static final Position FIRST = new Position(1, 1, 1);
+    }
+
     /**
      * Locks the directory.
      *
@@ -140,7 +145,7 @@ public final class LostMajorityRecovery implements AutoCloseable {
         StoredLog read = Objects.requireNonNull(log, "the log must be replayed first");
         Path staged = directory.resolve(STAGED);
         StoragePreflight.deleteRecursively(staged);
-        writeGroup(staged.resolve(quorumId.toString()), List.of(ownPeer(read)), state);
+        writeGroup(staged.resolve(quorumId.toString()), List.of(ownPeer(read)), state, position());
         DurableFiles.syncDirectory(staged);
 
         RecoveryMarker marker = new RecoveryMarker(quorumId, freeName());
@@ -154,6 +159,12 @@ public final class LostMajorityRecovery implements AutoCloseable {
      */
     public void formatVoter(Path target, NodeIdentity voter, List<Voter> voters, CapturedState state)
             throws IOException {
+        formatVoter(target, voter, voters, state, position());
+    }
+
+    /** Likewise, without a surviving voter. */
+    public static void formatVoter(
+            Path target, NodeIdentity voter, List<Voter> voters, CapturedState state, Position at) throws IOException {
         List<RaftPeerProto> peers = voters.stream()
                 .map(each -> RaftPeer.newBuilder()
                         .setId(Integer.toString(each.id()))
@@ -162,27 +173,32 @@ public final class LostMajorityRecovery implements AutoCloseable {
                         .getRaftPeerProto())
                 .toList();
         Path raft = target.resolve(RAFT);
-        writeGroup(raft.resolve(voter.quorumId().toString()), peers, state);
+        writeGroup(raft.resolve(voter.quorumId().toString()), peers, state, at);
         DurableFiles.syncDirectory(raft);
         MetaProperties.fresh(voter).asFormatted().write(target.resolve(RaftConfig.IDENTITY_FILE));
     }
 
-    /** Writes Raft storage that has a snapshot at the last replayed entry, and no log. */
-    private void writeGroup(Path group, List<RaftPeerProto> peers, CapturedState state) throws IOException {
+    private Position position() {
         StoredLog read = Objects.requireNonNull(log, "the log must be replayed first");
+        return new Position(read.term(), read.index(), read.termMax());
+    }
+
+    /** Writes Raft storage that has a snapshot, and no log. */
+    private static void writeGroup(Path group, List<RaftPeerProto> peers, CapturedState state, Position at)
+            throws IOException {
         Path current = Files.createDirectories(group.resolve("current"));
         Path machine = Files.createDirectories(group.resolve("sm"));
 
-        Path snapshot = machine.resolve("snapshot." + read.term() + "_" + read.index());
+        Path snapshot = machine.resolve("snapshot." + at.term() + "_" + at.index());
         Path temporary = SnapshotFiles.temporary(snapshot);
         SnapshotFiles.publish(temporary, snapshot, SnapshotFiles.write(temporary, state));
         LogEntryProto configuration = LogEntryProto.newBuilder()
-                .setTerm(read.term())
-                .setIndex(read.index())
+                .setTerm(at.term())
+                .setIndex(at.index())
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder().addAllPeers(peers))
                 .build();
         DurableFiles.replace(current.resolve("raft-meta.conf"), configuration.toByteArray());
-        DurableFiles.replace(current.resolve("raft-meta"), "term=" + (read.termMax() + 1) + "\nvotedFor=\n");
+        DurableFiles.replace(current.resolve("raft-meta"), "term=" + (at.termMax() + 1) + "\nvotedFor=\n");
         DurableFiles.syncDirectory(group);
     }
 

@@ -1,0 +1,177 @@
+package io.flotilla.server.backup;
+
+import io.flotilla.broker.remote.catalog.CheckpointKey;
+import io.flotilla.broker.remote.catalog.Checkpoints;
+import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.broker.remote.store.ObjectStore;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.RemoteGenerations;
+import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.server.input.ErrorMessages;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The checkpoints of all generations of one cluster id. Methods block; the caller closes the store. */
+public record BucketBackup(ObjectStore store, String clusterId) {
+    /** A listed checkpoint. */
+    public record Entry(ObjectKeys keys, CheckpointKey key) {
+        public String id() {
+            return keys.generation() + "/" + key.number();
+        }
+
+        public Instant time() {
+            return Instant.ofEpochMilli(key.timeMs());
+        }
+
+        @Override
+        public String toString() {
+            return id() + " of " + time();
+        }
+    }
+
+    /** A checkpoint with its metadata. */
+    public record Loaded(Entry entry, Checkpoint checkpoint, MetadataImage image) {}
+
+    /** @param clusterId may be empty if the store holds only one cluster */
+    public static BucketBackup open(ObjectStore store, Optional<String> clusterId) throws IOException {
+        if (clusterId.isPresent()
+                && !store.listFolders(clusterId.get() + "/").join().isEmpty()) {
+            return new BucketBackup(store, clusterId.get());
+        }
+        List<String> clusters = store.listFolders("").join().stream()
+                .filter(name -> name.matches("[\\w-]+"))
+                .toList();
+        if (clusters.isEmpty()) {
+            throw new IOException(store.uri("") + " holds no cluster; check remote.storage.uri");
+        } else if (clusterId.isPresent() || clusters.size() > 1) {
+            throw new IOException(store.uri("") + " holds the clusters " + clusters
+                    + clusterId.map(id -> ", but not " + id).orElse("") + "; set cluster.id to one of them");
+        }
+        return new BucketBackup(store, clusters.get(0));
+    }
+
+    /** The folders whose name starts with a number of recoveries, in ascending order of that. */
+    List<String> folders() {
+        return store.listFolders(clusterId + "/").join().stream()
+                .filter(name -> name.matches("\\d{1,9}-.+"))
+                .sorted(Comparator.comparingInt(BucketBackup::recoveries))
+                .toList();
+    }
+
+    static int recoveries(String folder) {
+        return Integer.parseInt(folder.substring(0, folder.indexOf('-')));
+    }
+
+    List<String> keysIn(String folder) {
+        List<String> keys = new ArrayList<>();
+        List<ObjectStore.Entry> page;
+        do {
+            page = store.list(folder, keys.isEmpty() ? "" : keys.get(keys.size() - 1))
+                    .join();
+            page.forEach(entry -> keys.add(entry.key()));
+        } while (!page.isEmpty());
+        return keys;
+    }
+
+    /** By generation, oldest first. */
+    public List<Entry> list() {
+        return folders().stream()
+                .map(folder -> new ObjectKeys(clusterId, folder))
+                .flatMap(keys ->
+                        new Checkpoints(store, keys).list().join().stream().map(key -> new Entry(keys, key)))
+                .toList();
+    }
+
+    public Loaded load(Entry entry) {
+        var checkpoints = new Checkpoints(store, entry.keys());
+        Checkpoint checkpoint = checkpoints.read(entry.key()).join();
+        return new Loaded(
+                entry, checkpoint, checkpoints.readMetadata(checkpoint).join());
+    }
+
+    /**
+     * Throws if the choice is between clusters of which either may be the real one.
+     *
+     * @param selector {@code latest}, an id, or a time for the last checkpoint up to it
+     */
+    public Entry select(String selector) throws IOException {
+        boolean isId = selector.contains("/");
+        Instant limit = isId || selector.equals("latest") ? Instant.MAX : time(selector);
+        Map<ObjectKeys, Entry> matches = new LinkedHashMap<>();
+        Map<ObjectKeys, Entry> newest = new LinkedHashMap<>();
+        for (Entry entry : list()) {
+            newest.put(entry.keys(), entry);
+            if (isId ? entry.id().equals(selector) : !entry.time().isAfter(limit)) {
+                matches.put(entry.keys(), entry);
+            }
+        }
+        if (matches.isEmpty()) {
+            throw new IOException(store.uri(clusterId) + " has no checkpoint for '" + ErrorMessages.excerpt(selector)
+                    + "'; see flotilla backup list");
+        } else if (isId || newest.size() == 1) {
+            return matches.values().iterator().next();
+        }
+        List<Generation> generations = newest.values().stream()
+                .map(entry -> Generation.of(load(entry)))
+                .toList();
+        // The checkpoints of the real cluster for that time may have expired, so it need not be among the matches.
+        List<Generation> candidates = generations.stream()
+                .filter(each -> generations.stream()
+                        .noneMatch(other -> each.isRehearsalOf(other)
+                                || (other.continues(each) && matches.containsKey(other.keys()))
+                                || (each.descendsFrom(other)
+                                        && !matches.containsKey(each.keys())
+                                        && matches.containsKey(other.keys()))))
+                .toList();
+        Entry match = candidates.size() == 1 ? matches.get(candidates.get(0).keys()) : null;
+        if (match == null) {
+            throw new IOException("'" + selector + "' is ambiguous, because a restored or new cluster has used the id "
+                    + clusterId + " too; give the id of a checkpoint, such as one of " + matches.values());
+        }
+        return match;
+    }
+
+    private static Instant time(String text) throws IOException {
+        try {
+            return OffsetDateTime.parse(text).toInstant();
+        } catch (DateTimeParseException e) {
+            throw new IOException(
+                    "checkpoint '" + ErrorMessages.excerpt(text)
+                            + "' must be latest, an id from flotilla backup list, or a time such as 2026-05-04T12:00Z",
+                    e);
+        }
+    }
+
+    /** As of its newest checkpoint. */
+    private record Generation(ObjectKeys keys, Instant time, String historyId, RemoteGenerations earlier) {
+        static Generation of(Loaded newest) {
+            return new Generation(
+                    newest.entry().keys(),
+                    newest.entry().time(),
+                    newest.image().historyId(),
+                    newest.image().remote());
+        }
+
+        boolean descendsFrom(Generation other) {
+            return earlier.retired().inherited().contains(other.keys.generation()) && !equals(other);
+        }
+
+        /** A cluster can begin a generation without a restore, and then keeps its history. */
+        boolean continues(Generation other) {
+            return earlier.adopted().contains(other.keys.generation())
+                    || (descendsFrom(other) && historyId.equals(other.historyId));
+        }
+
+        boolean isRehearsalOf(Generation other) {
+            return descendsFrom(other) && !continues(other) && other.time.isAfter(time);
+        }
+    }
+}

@@ -1,0 +1,205 @@
+package io.flotilla.server.backup;
+
+import com.google.common.collect.Iterables;
+import io.flotilla.broker.remote.catalog.CheckpointKey;
+import io.flotilla.broker.remote.catalog.Checkpoints;
+import io.flotilla.broker.remote.format.RemoteObjectFormat;
+import io.flotilla.broker.remote.save.SavedLogs;
+import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.broker.remote.store.ObjectStore;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.record.BatchCheck;
+import io.flotilla.model.record.BatchRegion;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.proto.internal.v1.ManifestKey;
+import io.flotilla.proto.internal.v1.ManifestValue;
+import io.flotilla.proto.internal.v1.ObjectRange;
+import io.flotilla.proto.internal.v1.RemoteChunk;
+import io.flotilla.proto.internal.v1.RemoteObject;
+import io.flotilla.proto.internal.v1.SavedBatches;
+import io.flotilla.proto.internal.v1.SavedLog;
+import io.flotilla.server.input.ErrorMessages;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+
+/** Downloads everything that a checkpoint names, tiered objects included, and finds orphans. One thread. */
+public final class CheckpointVerifier {
+    private static final int PARALLEL_OBJECTS = 8;
+    private static final int DEFECTS_MAX = 100;
+
+    private final BucketBackup bucket;
+    private final ObjectStore store;
+    private final BucketBackup.Loaded saved;
+    private final ObjectKeys keys;
+    private final SavedLogs source;
+    private final Map<ManifestKey, ManifestValue> manifests = new HashMap<>();
+    private final Set<String> orphans = new TreeSet<>();
+    private final List<String> defects = new ArrayList<>();
+
+    /**
+     * @param defects those that do not stop a restore
+     * @param orphans the keys that the cluster has yet to delete, and those of records tiered since the checkpoint
+     */
+    public record Report(int tieredObjects, List<String> defects, List<String> orphans) {}
+
+    private CheckpointVerifier(BucketBackup bucket, BucketBackup.Loaded saved) {
+        this.bucket = bucket;
+        this.store = bucket.store();
+        this.saved = saved;
+        this.keys = saved.entry().keys();
+        this.source = new SavedLogs(store, keys);
+    }
+
+    /** Throws at the first defect that would make a restore fail. */
+    public static Report verify(BucketBackup bucket, BucketBackup.Loaded saved) throws IOException {
+        return new CheckpointVerifier(bucket, saved).run();
+    }
+
+    private Report run() throws IOException {
+        orphans.addAll(bucket.keysIn(keys.logs()));
+        saved.image()
+                .remote()
+                .adopted()
+                .forEach(generation ->
+                        orphans.addAll(bucket.keysIn(new ObjectKeys(keys.clusterId(), generation).logs())));
+        findBackupOrphans();
+        List<SavedLog> logs = new ArrayList<>();
+        source.forEach(saved.checkpoint(), logs::add).join();
+        source.verify(logs).join();
+        for (SavedLog log : logs) {
+            if (saved.image()
+                    .topics()
+                    .withId(SavedLogs.id(log).topic())
+                    .orElseThrow()
+                    .name()
+                    .equals(InternalTopics.REMOTE)) {
+                for (SavedBatches batches : log.getBatchesList()) {
+                    replayManifests(batches.getRange());
+                }
+            }
+        }
+        Map<String, RemoteObject> tiered = tieredObjects();
+        for (var objects : Iterables.partition(tiered.entrySet(), PARALLEL_OBJECTS)) {
+            if (defects.size() < DEFECTS_MAX) {
+                var checks = objects.stream()
+                        .map(object -> defects(object.getKey(), object.getValue()))
+                        .toList();
+                checks.forEach(check -> defects.addAll(check.join()));
+            }
+        }
+        return new Report(tiered.size(), defects, List.copyOf(orphans));
+    }
+
+    /** A backup object's name starts with its round, and no checkpoint names one that an earlier one has dropped. */
+    private void findBackupOrphans() {
+        var checkpoints = new Checkpoints(store, keys);
+        CheckpointKey oldest = checkpoints.list().join().stream()
+                .findFirst()
+                .orElse(saved.entry().key());
+        String later = keys.backup() + String.format(Locale.ROOT, "%020d", oldest.number() + 1);
+        Set<String> named = new TreeSet<>();
+        Consumer<ObjectRange> name = range -> named.add(keys.backup() + range.getName());
+        try {
+            Checkpoint checkpoint = checkpoints.read(oldest).join();
+            name.accept(checkpoint.getMetadata());
+            checkpoint.getIndexesList().forEach(name);
+            source.forEach(checkpoint, log -> SavedLogs.ranges(log).forEach(name))
+                    .join();
+        } catch (CompletionException e) {
+            if (oldest.equals(saved.entry().key()) || checkpoints.list().join().contains(oldest)) {
+                defects.add("cannot read the oldest checkpoint, to find orphans: " + ErrorMessages.describe(e));
+            } else {
+                findBackupOrphans(); // it has just expired
+            }
+            return;
+        }
+        bucket.keysIn(keys.backup()).stream()
+                .filter(key -> key.compareTo(later) < 0 && !named.contains(key))
+                .forEach(orphans::add);
+    }
+
+    private void replayManifests(ObjectRange range) throws IOException {
+        byte[] batches = store.get(
+                        keys.backup() + range.getName(),
+                        range.getPosition(),
+                        range.getSizeBytes(),
+                        InputStream::readAllBytes)
+                .join();
+        for (BatchView batch : BatchRegion.of(ByteBuffer.wrap(batches))) {
+            for (RecordReader record = RecordReader.of(batch); record.next(); ) {
+                ManifestKey key = ManifestKey.parseFrom(record.keyBytes());
+                byte[] value = record.valueBytes();
+                if (value == null) {
+                    manifests.remove(key);
+                } else {
+                    manifests.put(key, ManifestValue.parseFrom(value));
+                }
+            }
+        }
+    }
+
+    /** Those that a restored cluster serves, by key. An object that awaits deletion is no orphan either. */
+    private Map<String, RemoteObject> tieredObjects() {
+        Map<String, RemoteObject> served = new TreeMap<>();
+        manifests.forEach((record, value) -> {
+            if (value.hasObject()) {
+                var partition = new PartitionId(
+                        Ids.topic(record.getId().getTopicId()), record.getId().getPartition());
+                String key = ObjectKeys.of(keys.clusterId(), partition, value.getObject());
+                orphans.remove(key);
+                long startOffset = manifests
+                        .getOrDefault(record.toBuilder().clearBaseOffset().build(), ManifestValue.getDefaultInstance())
+                        .getHeader()
+                        .getStartOffset();
+                long tieredRevision = saved.image()
+                        .topics()
+                        .withId(partition.topic())
+                        .map(topic -> topic.tiering().revision())
+                        .orElse(0L);
+                if (!value.hasRemovedAtCheckpoint()
+                        && value.getObject().getNextOffset() > startOffset
+                        && tieredRevision == record.getId().getTieredRevision()) {
+                    served.put(key, value.getObject());
+                }
+            }
+        });
+        return served;
+    }
+
+    private CompletableFuture<List<String>> defects(String key, RemoteObject object) {
+        return store.get(
+                        key,
+                        object.getSizeBytes(),
+                        object.getFooterBytes(),
+                        in -> RemoteObjectFormat.decodeFooter(in.readAllBytes(), store.uri(key)))
+                .thenCompose(footer -> store.get(key, 0, object.getSizeBytes(), in -> {
+                    for (RemoteChunk chunk : footer.getChunksList()) {
+                        ByteBuffer batches = ByteBuffer.wrap(in.readNBytes(chunk.getSizeBytes()));
+                        if (footer.getNextOffset() != object.getNextOffset()
+                                || batches.remaining() < chunk.getSizeBytes()
+                                || BatchCheck.storedRegion(batches) != null) {
+                            return List.of("object " + store.uri(key) + " is corrupt at or after offset "
+                                    + chunk.getBaseOffset());
+                        }
+                    }
+                    return List.<String>of();
+                }))
+                .exceptionally(failure -> List.of(ErrorMessages.describe(failure)));
+    }
+}
