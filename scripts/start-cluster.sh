@@ -6,7 +6,7 @@
 # Reported times are measured from the start of this script.
 #
 # Usage: start-cluster.sh [--nodes N | --controllers N --brokers N] [--base-port PORT] [--timeout SECONDS] [--dry-run]
-#                         [--combined] [--dir DIR] [--secure] [--systemd] [--clean]
+#                         [--combined] [--dir DIR] [--secure] [--systemd] [--clean] [--set KEY=VALUE]... [--restore CHECKPOINT]
 #        start-cluster.sh --hosts HOST,HOST,... [the options above but --clean] [--install-java]
 #                         [--user USER] [--identity FILE] [--ssh-option OPTION]...
 #
@@ -25,6 +25,9 @@
 #                        the administrator's credentials go to DIR/secrets; with --hosts, to run/secrets on this machine
 #   --systemd            run the nodes as systemd units, which restart after a crash and a reboot; user units unless root
 #   --clean              first delete the data and secrets of a stopped cluster in DIR; local clusters only
+#   --set KEY=VALUE      add a line to each new node's server.properties, such as remote.storage.uri=s3://bucket/prefix
+#   --restore CHECKPOINT fill empty nodes from remote storage (docs/operate/backup.md): latest, an id or a time. The cluster id
+#                        and, without counts, the brokers are the checkpoint's, and up to three nodes are controllers
 #   --hosts HOST,...     HOST or USER@HOST, resolvable by all hosts and clients; nodes are placed round-robin
 #   --install-java       install a Java runtime if missing (Debian, as root)
 #   --user, --identity   passed as ssh -l and ssh -i
@@ -46,6 +49,8 @@ started=$(now_ms)
 . "$FLOTILLA_SCRIPTS/lib/plan.sh"
 # shellcheck source=scripts/lib/deploy.sh
 . "$FLOTILLA_SCRIPTS/lib/deploy.sh"
+# shellcheck source=scripts/lib/restore.sh
+. "$FLOTILLA_SCRIPTS/lib/restore.sh"
 
 nodes='' controllers='' brokers='' base_port='' clean=false timeout=60 install_java=false systemd=false combined=false
 while [ $# -gt 0 ]; do
@@ -55,6 +60,8 @@ while [ $# -gt 0 ]; do
     --brokers) brokers=${2:?--brokers needs a number}; shift 2 ;;
     --base-port) base_port=${2:?--base-port needs a port}; shift 2 ;;
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
+    --set) add_setting "${2:?--set needs KEY=VALUE}"; shift 2 ;;
+    --restore) restore=${2:?--restore needs latest, an id or a time}; shift 2 ;;
     --combined) combined=true; shift ;;
     --secure) secure=true; shift ;;
     --systemd) systemd=true; shift ;;
@@ -75,6 +82,7 @@ if ! [[ ${base_port:-9092} =~ ^[0-9]{4,5}$ ]] || [ "${base_port:-9092}" -lt 1024
   die "--base-port $base_port: must be 1024 to 64000"
 fi
 [[ $timeout =~ ^[0-9]+$ ]] || die "--timeout $timeout: must be a number of seconds"
+if [ -n "$restore" ] && { $clean || $dry_run; }; then die "--restore cannot be used with --clean or --dry-run"; fi
 require_java
 require_build
 open_hosts
@@ -107,7 +115,16 @@ if $clean && { [ $((${#node_at[@]} + ${#forgotten[@]})) -gt 0 ] || [ -f "$cluste
 fi
 open_secrets
 require_secrets
-if [ ${#node_at[@]} -gt 0 ]; then
+launcher=$FLOTILLA_SCRIPTS/flotilla
+if $remote; then
+  name_package
+  launcher=$package_name/scripts/flotilla
+fi
+if [ -n "$restore" ]; then
+  plan_restored_cluster
+elif [ -n "$restoring" ]; then
+  die "nothing was started: a restore did not complete; run this again with --restore $restoring"
+elif [ ${#node_at[@]} -gt 0 ]; then
   plan_existing_cluster
 elif [ ${#unreachable[@]} -gt 0 ]; then
   die "nothing was started: the first time, every host must be reachable"
@@ -116,6 +133,7 @@ elif [ ${#forgotten[@]} -gt 0 ]; then
 else
   plan_new_cluster
 fi
+apply_settings
 if [ ${#added[@]} -gt 0 ] && $has_units; then systemd=true; fi
 # Without --secure the HTTP API has no authentication, so only a new cluster on loopback gets it, and the brokers that are
 # added to one that has it. An older build in FLOTILLA_LIB, which has no gateway, would reject the key.
@@ -191,7 +209,9 @@ write() {
   if [ ${#forgotten[@]} -gt 0 ] && [ -z "${forgotten_at[$1]:-}" ]; then on_host "$1" forget "${!forgotten[@]}" || return; fi
   for id in $(down_on "$1"); do
     if needs_keys "$id"; then send_keys "$1" "$id" || return; fi
-    on_host "$1" write "$id" "$(planned_properties "$id" "$cluster_id"; if $secure; then security_properties "$id"; fi)" || return
+    if [ -n "$restore" ]; then on_host "$1" begin_restore "$id" "$restore" || return; fi
+    on_host "$1" write "$id" "$({ planned_properties "$id" "$cluster_id"; if $secure; then security_properties "$id"; fi; } |
+      with_settings)" || return
   done
 }
 
@@ -215,7 +235,7 @@ wait_ready() {
   local command waiter watcher status=0
   command=("$FLOTILLA_SCRIPTS/flotilla" cluster ready --bootstrap-server "$endpoints" --brokers "$serving"
     --started-at-ms "$started" --timeout-ms "${timeout}000" ${command_config[@]+"${command_config[@]}"})
-  if [ ${#node_at[@]} = 0 ]; then
+  if [ ${#node_at[@]} = 0 ] && [ -z "$restore" ]; then
     command+=(--first-write)
   elif [ ${#down[@]} -gt 0 ] && [ ${#unreachable[@]} = 0 ] && [ ${#left_out[@]} = 0 ]; then
     # In a rolling restart, the next node must not be stopped before this one has caught up.
@@ -247,11 +267,6 @@ if [ ${#added[@]} -gt 0 ]; then
   fi
   require_unused_ids
 fi
-launcher=$FLOTILLA_SCRIPTS/flotilla
-if $remote; then
-  name_package
-  launcher=$package_name/scripts/flotilla
-fi
 if [ ${#down[@]} -gt 0 ]; then
   if $secure; then
     issue_certificates "${down[@]}"
@@ -264,6 +279,7 @@ if [ ${#down[@]} -gt 0 ]; then
     each_host copy_package "${down_hosts[@]}" || die "nothing was started"
   fi
   each_host write "${down_hosts[@]}" || die "nothing was started"
+  if [ -n "$restore" ]; then restore_nodes; fi
   if ! $remote && trial_disables_c2 ${#plan_ids[@]}; then
     export FLOTILLA_OPTS="-XX:TieredStopAtLevel=1 ${FLOTILLA_OPTS:-}"
     say "disabling the C2 compiler: ${#plan_ids[@]} nodes share $(nproc) core(s);" \

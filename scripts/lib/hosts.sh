@@ -152,11 +152,13 @@ inspect() { on_host "$1" inspect; }
 # unless a node uses TLS; and console, the HTTP address of a broker that serves the web console, if any. Also sets
 # bootstrap_servers, has_units, has_logins, and the keys of forgotten (node ids) and of forgotten_at (the hosts that record one).
 # By node id again, node_metadata and keyless; and stored_voters, the newest list that a broker has, as in controller.quorum.voters.
+# And storage_keys, the settings of remote storage by key; and restoring, the checkpoint of an unfinished restore.
 inspect_hosts() {
   local host kind rest id
   declare -gA node_at=() node_state=() node_pid_at=() node_cluster=() node_roles_at=() node_client=() node_internal=() \
     node_http_at=() node_used=() node_voters=() node_home=() java_at=() dir_at=() packages_at=() forgotten=() forgotten_at=() \
-    node_metadata=() keyless=()
+    node_metadata=() keyless=() storage_keys=()
+  restoring=''
   reachable=() secure_first_host='' console='' bootstrap_servers='' has_units=false has_logins=false stored_voters='' stored_at=0
   each_host inspect "${hosts[@]}" || true
   if $dry_run; then
@@ -192,6 +194,8 @@ found_voters() {
   if ! [[ $2 =~ ^[0-9]+\ ([0-9]+@[A-Za-z0-9._-]+:[0-9]+,?)+$ ]] || [ "${2% *}" -lt "$stored_at" ]; then return 0; fi
   stored_at=${2% *} stored_voters=$(tr ',' '\n' <<<"${2#* }" | awk -F: '{ print $1 ":" $2 + 1 }' | paste -sd, -)
 }
+found_storage() { storage_keys[${2%%=*}]=${2#*=}; }
+found_restoring() { restoring=$2; }
 found_logins() { has_logins=true; }
 found_unit() { has_units=true; }
 found_forgotten() { forgotten[$2]=yes forgotten_at[$1]=yes; }

@@ -26,6 +26,8 @@ node_command() {
 #   metadata ID present|lost                             after a controller; lost if it has run, and could now create a quorum
 #   voters TIME ID@INTERNAL,...                          after a broker, for each copy of the voters that it has stored
 #   keyless ID                                           after a node whose node.pem is missing
+#   storage KEY=VALUE                                    after a node, for each of its keys of remote storage
+#   restoring CHECKPOINT                                 after a node, until all nodes are restored
 #   forgotten ID
 host_inspect() {
   local id state pid used java package folder
@@ -66,6 +68,10 @@ inspect_files() {
   local -A given=()
   home=$(node_dir "$1")
   while IFS='=' read -r key value || [ -n "$key" ]; do given[${key:--}]=$value; done < <(read_properties "$home/server.properties")
+  for key in "${!given[@]}"; do
+    if [[ $key =~ ^(remote|backup)\.[a-z.]+$ ]]; then printf 'storage %s=%s\n' "$key" "${given[$key]}"; fi
+  done
+  if [ -f "$home/restoring" ]; then printf 'restoring %s\n' "$(<"$home/restoring")"; fi
   logs=${given[log.dirs]:-.} metadata=${given[metadata.log.dir]:-$(default_metadata_dir "$logs")}
   if [[ ${given[process.roles]:-controller} == *controller* && $metadata == /* ]]; then
     if [ -d "$metadata/raft" ]; then
@@ -147,12 +153,19 @@ host_begin_rejoin() { write_private "$(node_dir "$1")/rejoining" "$2" && sync "$
 host_pending_rejoin() { if [ -f "$(node_dir "$1")/rejoining" ]; then cat "$(node_dir "$1")/rejoining"; fi; }
 host_end_rejoin() { rm -f "$(node_dir "$1")/rejoining"; }
 
-# host_recover ID LAUNCHER [OPTION]: runs metadata-quorum recover for a stopped voter.
-host_recover() {
-  local launcher=$2
+# host_tool LAUNCHER ARGUMENT...: runs a flotilla command, without the nodes' JVM options.
+host_tool() {
+  local launcher=$1
   [[ $launcher == /* ]] || launcher=$FLOTILLA_CLUSTER/$launcher
-  FLOTILLA_OPTS='' "$launcher" metadata-quorum recover --metadata-dir "$(metadata_dir "$1")" "${@:3}" </dev/null
+  FLOTILLA_OPTS='' "$launcher" "${@:2}" </dev/null
 }
+
+# host_recover ID LAUNCHER [OPTION]: runs metadata-quorum recover for a stopped voter.
+host_recover() { host_tool "$2" metadata-quorum recover --metadata-dir "$(metadata_dir "$1")" "${@:3}"; }
+
+# host_begin_restore ID CHECKPOINT: keeps start-cluster.sh from starting the node empty, until host_end_restore ID.
+host_begin_restore() { mkdir -p "$(node_dir "$1")" && write_private "$(node_dir "$1")/restoring" "$2"; }
+host_end_restore() { rm -f "$(node_dir "$1")/restoring"; }
 
 # host_forget ID...: records that these stopped nodes have left the cluster. The record is a directory, which takes the
 # node's files if they are on this host.

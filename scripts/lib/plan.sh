@@ -5,6 +5,9 @@
 declare -A plan_host=() plan_roles=() plan_port=() left_out=()
 # added: the nodes that this run adds to an existing cluster. plan_voters and plan_controllers go into the new nodes' files.
 plan_ids=() added=() plan_voters='' plan_controllers='' all_hosts_listed=true
+# The keys of --set, and the checkpoint of --restore.
+declare -A set_keys=()
+restore=''
 
 # plan_node ID HOST ROLES PORT
 plan_node() {
@@ -115,6 +118,7 @@ skip_emptied_voters() {
 
 # skip_voter ID CAUSE
 skip_voter() {
+  [ -z "$restore" ] || return 0
   left_out[$1]=yes
   say "$(at "${plan_host[$1]}")node $1 is skipped: $2, and a controller without its data could vote twice in a term. Check that" \
     "the disk is mounted. If it is lost, run: $bin_dir/replace-node.sh$(again) --node $1" >&2
@@ -226,6 +230,35 @@ planned_properties() {
   if has_role "$1" controller && ! joins_quorum "$1"; then echo "controller.quorum.voters=$plan_voters"; fi
   echo "controller.quorum.bootstrap.servers=$plan_controllers"
   if $enable_http_api && has_role "$1" broker; then echo "http.api.enable=true"; fi
+}
+
+# add_setting KEY=VALUE
+add_setting() {
+  [[ $1 =~ ^[a-z][a-z0-9._-]*=[^[:cntrl:]]*$ ]] || die "--set ${1%%=*}: must be KEY=VALUE, on one line"
+  if [[ $1 =~ ^((node|broker).id|process.roles|(advertised.)?listeners|(metadata.)?log.dirs?|controller.quorum.(voters|bootstrap.servers))= ]]; then
+    die "--set ${1%%=*}: this script sets that key for each node; edit the node's server.properties"
+  fi
+  set_keys[${1%%=*}]=${1#*=}
+}
+
+# apply_settings: after planning. New nodes also get the remote storage of the existing ones.
+apply_settings() {
+  local key=cluster.id
+  cluster_id=${cluster_id:-${set_keys[$key]:-}}
+  [ "${set_keys[$key]:-$cluster_id}" = "$cluster_id" ] || die "--set cluster.id: the nodes in $cluster_dir have the id $cluster_id"
+  for key in "${!set_keys[@]}"; do
+    if [ ${#node_at[@]} -gt 0 ] && [ "$key" != cluster.id ] && [ "${set_keys[$key]}" != "${storage_keys[$key]:-}" ]; then
+      say "warning: --set $key does not change existing nodes; edit their server.properties" >&2
+    fi
+  done
+  for key in "${!storage_keys[@]}"; do set_keys[$key]=${set_keys[$key]-${storage_keys[$key]}}; done
+}
+
+# with_settings: copies properties from standard input, and adds or replaces those of --set.
+with_settings() {
+  local line key
+  while read -r line; do [ -n "${set_keys[${line%%=*}]+set}" ] || printf '%s\n' "$line"; done
+  for key in "${!set_keys[@]}"; do printf '%s=%s\n' "$key" "${set_keys[$key]}"; done | sort
 }
 
 # security_properties ID: what a new node of a secure cluster has in addition.
