@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.coordinator.manifest.ObjectCleaner;
 import io.flotilla.broker.coordinator.manifest.PeriodicTask;
 import io.flotilla.broker.remote.manifest.ManifestClient;
+import io.flotilla.broker.remote.read.RemoteReads;
 import io.flotilla.broker.remote.save.LogSaver;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.upload.RemoteLogManager;
@@ -37,6 +38,7 @@ final class RemoteEngine {
     private final BrokerContext base;
     private final RemotePorts ports;
     private final LogSaver saver;
+    private final RemoteReads reads;
     private final List<Runnable> onStart = new ArrayList<>();
     private final List<Runnable> onStop = new ArrayList<>();
 
@@ -55,6 +57,13 @@ final class RemoteEngine {
         this.manifests = ManifestCoordinator.client(hosted.serve(
                 ManifestServiceGrpc.getManifestMethod(), ManifestRequest::getClusterId, ManifestCoordinator::handle));
         this.generation = generation(base, ports, hosted.topicCreator);
+        this.reads = new RemoteReads(new RemoteReads.Ports(
+                base.config.clusterId(),
+                ports,
+                manifests,
+                base.ports.readers(),
+                base.clock,
+                base.config.storage().freeBytesMin()));
         wireManifests();
 
         wireUploads();
@@ -95,12 +104,21 @@ final class RemoteEngine {
     }
 
     private void wireUploads() {
-        var uploads = new RemoteLogManager(ports, manifests, generation, base.ports.uuids(), base.clock);
+        var uploads = new RemoteLogManager(ports, manifests, reads, generation, base.ports.uuids(), base.clock);
         base.tiering = uploads::onChange;
         metrics.add(new UploadMetrics(uploads));
     }
 
-    private void wireReads() {}
+    private void wireReads() {
+        onStart.add(reads::start);
+        onStop.add(reads::stop);
+        metrics.add(readings -> {
+            readings.gauge(
+                    "remote_cache_bytes", "Disk space of the cached chunks of remote storage.", reads.cacheBytes());
+            readings.counter(
+                    "remote_read_errors_total", "Reads of remote storage that failed or timed out.", reads.errors());
+        });
+    }
 
     private LogSaver newSaver() {
         var saver = new LogSaver(ports, base.registry::find, base.clock, base.ports.uuids());

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Combinators that {@link CompletableFuture} lacks. */
@@ -15,6 +16,11 @@ public final class CompletableFutures {
     public static <T> CompletableFuture<List<T>> allAsList(List<CompletableFuture<T>> futures) {
         return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
                 .thenApply(done -> futures.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Null if the future is incomplete or has failed. */
+    public static <T> @Nullable T resultNow(CompletableFuture<T> future) {
+        return future.isDone() && !future.isCompletedExceptionally() ? future.join() : null;
     }
 
     /** Like {@code thenApply}, but cancelling the result also cancels the source. */

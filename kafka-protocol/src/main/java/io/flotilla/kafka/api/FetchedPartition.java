@@ -1,6 +1,7 @@
 package io.flotilla.kafka.api;
 
 import io.flotilla.broker.membership.metadata.TopicNameCache;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.FetchParams;
@@ -62,6 +63,12 @@ final class FetchedPartition {
     /** The size of the batches that were read, if they have no records and end at an open transaction; otherwise 0. */
     private int blockedEmptyBytes;
 
+    /** The records at the fetch offset are remote, and their download has failed or is incomplete. */
+    private boolean awaitsDownload;
+
+    /** The same for the records after those that were read. */
+    private boolean endsAtDownload;
+
     FetchedPartition(SessionPartition wanted, short version, boolean readCommitted, String rack) {
         this.rack = rack;
         this.readCommitted = readCommitted;
@@ -79,6 +86,8 @@ final class FetchedPartition {
 
     /** Clears the last result, and returns the parameters for the next poll. */
     PollParams poll(int sliceBytesMax, boolean onLoop, boolean readFailed) {
+        awaitsDownload = false;
+        endsAtDownload = false;
         StoredRecords.release(response.setErrorCode(Errors.NONE.code()).setPreferredReadReplica(-1));
         return new PollParams(
                 key().topic(),
@@ -94,6 +103,11 @@ final class FetchedPartition {
 
     void onReadable(CommittedLog committed) {
         log = committed;
+    }
+
+    /** Even after a failure the fetch waits, because Kafka's consumers would repeat it at once. */
+    void awaitDownload() {
+        awaitsDownload = true;
     }
 
     void onResult(FetchResult result) {
@@ -135,9 +149,10 @@ final class FetchedPartition {
 
     /** Whether waiting cannot add records: the poll failed or was redirected, or more readable batches follow. */
     boolean isComplete() {
-        return response.errorCode() != Errors.NONE.code()
-                || FetchResponse.isPreferredReplica(response)
-                || nextOffset < readableEnd();
+        return !awaitsDownload
+                && (response.errorCode() != Errors.NONE.code()
+                        || FetchResponse.isPreferredReplica(response)
+                        || nextOffset < readableEnd());
     }
 
     private long readableEnd() {
@@ -191,8 +206,13 @@ final class FetchedPartition {
 
     /** Opens and loads the slice for {@link #onNextSlice}, as {@link LogReaders#read} does. */
     CompletableFuture<@Nullable LogSlice> openNextSlice(LogReaders readers, int sliceBytes) {
-        CommittedLog source = Objects.requireNonNull(log);
         long offset = Objects.requireNonNull(reader).nextOffset();
+        CommittedLog source =
+                CompletableFutures.resultNow(Objects.requireNonNull(log).at(offset));
+        if (source == null) {
+            endsAtDownload = true;
+            return CompletableFuture.completedFuture(null);
+        }
         var params = new FetchParams(
                 wanted.leaderEpoch, offset, sliceBytes(sliceBytes), 1, 0, Integer.MAX_VALUE, readCommitted);
         return readers.read(source.view(), offset, ReadClass.CONSUMER, () -> source.slice(params));
@@ -237,7 +257,7 @@ final class FetchedPartition {
      * kafkajs would otherwise fetch them forever.
      */
     boolean skipEmptyBatches() {
-        if (!onlyEmptyBatches) {
+        if (!onlyEmptyBatches || endsAtDownload) { // or the response would not advance the client past them
             return false;
         }
         onlyEmptyBatches = false;

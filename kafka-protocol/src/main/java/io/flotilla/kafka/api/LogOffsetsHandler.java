@@ -95,7 +95,14 @@ record LogOffsetsHandler(KafkaContext context) {
                 if (timestamp < 0 && version < FIRST_VERSIONS.getOrDefault(timestamp, Integer.MAX_VALUE)) {
                     result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                 } else {
-                    queries.add(query(topic.name(), partition, isolation));
+                    ListOffsetsQuery query = query(topic.name(), partition, isolation);
+                    if (timestamp == EARLIEST_PENDING_UPLOAD && isTiered(topic.name())) { // in case nothing is uploaded
+                        queries.add(query.toBuilder()
+                                .setSpec(OffsetSpec.OFFSET_SPEC_EARLIEST)
+                                .build());
+                        pending.add(found -> fill(result, found, EARLIEST, version));
+                    }
+                    queries.add(query);
                     pending.add(found -> fill(result, found, timestamp, version));
                 }
             }
@@ -129,8 +136,12 @@ record LogOffsetsHandler(KafkaContext context) {
         long timestamp = partition.timestamp();
         if (timestamp == LATEST) {
             query.setSpec(OffsetSpec.OFFSET_SPEC_LATEST);
-        } else if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL || isTiered(timestamp)) {
+        } else if (timestamp == EARLIEST) {
             query.setSpec(OffsetSpec.OFFSET_SPEC_EARLIEST);
+        } else if (timestamp == EARLIEST_LOCAL) {
+            query.setSpec(OffsetSpec.OFFSET_SPEC_EARLIEST_LOCAL);
+        } else if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
+            query.setSpec(OffsetSpec.OFFSET_SPEC_LATEST_TIERED);
         } else if (timestamp == MAX_TIMESTAMP) {
             query.setSpec(OffsetSpec.OFFSET_SPEC_MAX_TIMESTAMP);
         } else {
@@ -139,16 +150,21 @@ record LogOffsetsHandler(KafkaContext context) {
         return query.build();
     }
 
-    /** These queries never find an offset, but still run, so that authorization and leadership are checked. */
-    private static boolean isTiered(long timestamp) {
-        return timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD;
+    private boolean isTiered(String topic) {
+        return context.image()
+                .topics()
+                .named(topic)
+                .filter(found -> found.tiering().isEnabled())
+                .isPresent();
     }
 
     private static void fill(
             ListOffsetsPartitionResponse result, ListOffsetsResult found, long timestamp, short version) {
         if (found.hasError()) {
             result.setErrorCode(code(found.getError(), version >= OFFSET_NOT_AVAILABLE_VERSION));
-        } else if (found.getOffset() >= 0 && !isTiered(timestamp)) {
+        } else if (found.getOffset() >= 0 && timestamp == EARLIEST_PENDING_UPLOAD) {
+            result.setOffset(found.getOffset() + 1).setLeaderEpoch(-1);
+        } else if (found.getOffset() >= 0) {
             result.setOffset(found.getOffset())
                     .setTimestamp(found.getTimestampMs())
                     .setLeaderEpoch(version >= LEADER_EPOCH_VERSION ? found.getRecordLeaderEpoch() : -1);

@@ -3,6 +3,7 @@ package io.flotilla.kafka.api;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.FetchParams;
 import io.flotilla.broker.replication.partition.request.FetchResult;
+import io.flotilla.broker.replication.partition.request.RemoteReader;
 import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.api.data.FetchApi;
 import io.flotilla.broker.storage.segment.LogReaders;
@@ -55,6 +56,9 @@ final class PendingFetch {
     /** How long past its max_wait_ms a fetch that has records waits for the disk to add further partitions. */
     private static final long DISK_WAIT_MS_MAX = 5_000;
 
+    /** More would be evicted from the cache before a slow consumer of many partitions had read them. */
+    private static final int DOWNLOADS_MAX = 32;
+
     private final KafkaContext context;
     private final FetchApi api;
     private final FetchRotation rotation;
@@ -82,6 +86,9 @@ final class PendingFetch {
 
     /** Reading their {@link CommittedLog} directly has failed, so their loops read them until a round completes. */
     private final Set<FetchedPartition> readFailed = new HashSet<>();
+
+    /** The remote chunks that the last poll lacked. The first to arrive ends the wait. */
+    private final List<CompletableFuture<?>> downloads = new ArrayList<>();
 
     /** The available bytes on disk minus those of the response that count toward min_bytes, as of the last read. */
     private long framingBytes;
@@ -155,6 +162,7 @@ final class PendingFetch {
         boolean onLoop = mayBeIsolated || !readFailed.isEmpty();
         long nowNanos = context.nowNanos();
         partitions.clear();
+        downloads.clear();
         for (SessionPartition wanted : session.activePartitions()) {
             FetchedPartition partition = wanted.fetched == null
                     ? new FetchedPartition(
@@ -242,6 +250,9 @@ final class PendingFetch {
         wakeUp = current;
         Future<?> timer = loop.schedule(wake, waitMs, TimeUnit.MILLISECONDS);
         session.awaitChange(wake);
+        for (CompletableFuture<?> download : downloads) {
+            var unused = download.whenComplete((chunk, failure) -> wake.run());
+        }
         if (result.isDone()) {
             wake.run();
         }
@@ -424,8 +435,14 @@ final class PendingFetch {
                     bytesLeft -= poll.partition.availableBytes();
                 } else if (bytesLeft <= 0 || result.isDone()) {
                     poll.partition.onResult(log.skip(params));
+                } else if (log.isRemote(params.offset())) {
+                    CommittedLog chunk = cachedChunk(poll.partition, log, params);
+                    if (chunk != null) {
+                        readFromDisk(i, chunk, params, true);
+                        return;
+                    }
                 } else if (!log.isCached(params, context.data().readers())) {
-                    readFromDisk(i, log, params);
+                    readFromDisk(i, log, params, false);
                     return;
                 } else {
                     FetchResult fetched = log.read(params);
@@ -440,7 +457,25 @@ final class PendingFetch {
             onOpened();
         }
 
-        private void readFromDisk(int index, CommittedLog log, FetchParams params) {
+        /** Null if the partition has no records for now. The other partitions never wait for its download. */
+        private @Nullable CommittedLog cachedChunk(FetchedPartition partition, CommittedLog log, FetchParams params) {
+            partition.onResult(log.skip(params));
+            if (downloads.size() < DOWNLOADS_MAX) {
+                CompletableFuture<CommittedLog> chunk = log.at(params.offset());
+                if (!chunk.isDone()) {
+                    downloads.add(chunk);
+                } else if (chunk.isCompletedExceptionally()) {
+                    partition.onFailure(chunk.handle((none, failure) -> RemoteReader.errorOf(failure))
+                            .join());
+                } else {
+                    return chunk.join();
+                }
+            }
+            partition.awaitDownload();
+            return null;
+        }
+
+        private void readFromDisk(int index, CommittedLog log, FetchParams params, boolean remote) {
             LogReaders readers = context.data().readers();
             CompletableFuture<@Nullable LogSlice> read =
                     readers.read(log.view(), params.offset(), ReadClass.CONSUMER, () -> log.slice(params));
@@ -449,8 +484,12 @@ final class PendingFetch {
                 if (slice != null) {
                     polls.get(index).partition.onResult(log.result(slice));
                     bytesLeft = remainingWaitMs() < -DISK_WAIT_MS_MAX ? 0 : bytesLeft - slice.length();
+                } else if (remote) {
+                    polls.get(index).partition.onFailure(RemoteReader.errorOf(failure));
                 }
-                continueOn(readers.cached(), slice == null ? () -> onReadFailed(index) : () -> openSlices(index + 1));
+                continueOn(
+                        readers.cached(),
+                        slice == null && !remote ? () -> onReadFailed(index) : () -> openSlices(index + 1));
             });
         }
 

@@ -53,7 +53,8 @@ public final class AcquiredBatchReader {
         FlotillaError failure = null;
         for (int i = 0; i < records.size() && bytes < bytesMax && failure == null; i++) {
             long first = records.get(i).offset();
-            if (first < nextOffset) {
+            if (first < nextOffset
+                    || (i > 0 && first >= locked.reader().log().view().logEnd())) { // of a remote chunk
                 continue;
             }
             try (LogSlice slice = slice(locked.reader(), first, runEnd(records, i))) {

@@ -1,6 +1,7 @@
 package io.flotilla.server.jmx;
 
 import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
@@ -28,7 +29,7 @@ final class PartitionBeans {
 
     private static final Map<String, Function<Partition, Object>> REPLICA_GAUGES = Map.of(
             LOGS + "Size", replica -> replica.log().view().sizeBytes(),
-            LOGS + "LogStartOffset", replica -> replica.log().view().logStart(),
+            LOGS + "LogStartOffset", PartitionBeans::logStart,
             LOGS + "LogEndOffset", replica -> replica.log().view().logEnd(),
             LOGS + "NumLogSegments", replica -> replica.log().view().extents().size(),
             PARTITIONS + "LastStableOffsetLag", replica -> replica.status().lastStableLag());
@@ -133,5 +134,12 @@ final class PartitionBeans {
                 (name, gauge) -> beans.add(replica, name + tags, Bean.gauge(() -> gauge.apply(replica))));
         LEADER_GAUGES.forEach((name, gauge) ->
                 beans.add(replica, name + tags, Bean.gauge(() -> read(replica.id(), gauge))));
+    }
+
+    /** Only a leader knows where the remote records start. */
+    private static long logStart(Partition replica) {
+        long localStart = replica.log().view().logStart();
+        TieredLog tiered = replica.publisher().tiered();
+        return tiered.isLoading() ? localStart : tiered.logStart(localStart);
     }
 }

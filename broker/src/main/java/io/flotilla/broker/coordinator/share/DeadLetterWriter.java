@@ -131,9 +131,10 @@ final class DeadLetterWriter {
             Map<Long, DeadLetterSink.Failure> failed,
             int bytesMax) {
         long groupEpoch = state.loadedHead().getBaseEpoch();
-        return ShareLogReader.async(
-                        reader.executor(context.ports.readers(), letters.get(0).offset()),
-                        () -> copy(reader, letters, groupEpoch, failed, bytesMax))
+        return reader.readAt(
+                        context.ports.readers(),
+                        letters.get(0).offset(),
+                        part -> copy(part, letters, groupEpoch, failed, bytesMax))
                 .thenCompose(copies -> {
                     ShareLogReader.Read read = copies.read();
                     return copies.entries().isEmpty()

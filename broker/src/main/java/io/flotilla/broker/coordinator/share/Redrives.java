@@ -11,7 +11,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicName;
-import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
 import io.flotilla.proto.internal.v1.DeadLetterSources;
@@ -51,23 +50,27 @@ public final class Redrives {
     public static CompletableFuture<DeadLetterSources> readSources(
             SharePartitionManager partitions, String group, ReadDeadLetters request) {
         return partitions.read(group, ShareGroups.partitionId(request.getFrom()), (reader, config) -> {
-            long end = reader.readableEnd();
-            long first =
-                    Math.max(request.getFrom().getOffset(), reader.log().view().logStart());
-            List<Long> offsets = LongStream.range(first, end)
-                    .limit(request.getMaxOffsets())
-                    .boxed()
-                    .toList();
-            ShareLogReader.Read read = reader.read(offsets, "", LETTER_BYTES, Integer.MAX_VALUE);
-            DeadLetterSources.Builder result = DeadLetterSources.newBuilder();
-            read.records().forEach(letter -> source(group, letter).ifPresent(result::addSources));
-            return result.setRange(RedriveResponse.newBuilder()
-                            .setFirstOffset(first)
-                            .setNextOffset(first + read.offsets())
-                            .setEndOffset(end)
-                            .setSkipped(read.offsets() - read.missing().size() - result.getSourcesCount()))
-                    .build();
+            long first = Math.max(request.getFrom().getOffset(), reader.log().logStart());
+            return reader.readAt(partitions.readers(), first, part -> readSources(part, group, first, request));
         });
+    }
+
+    private static DeadLetterSources readSources(
+            ShareLogReader reader, String group, long first, ReadDeadLetters request) {
+        long end = reader.readableEnd();
+        List<Long> offsets = LongStream.range(first, end)
+                .limit(request.getMaxOffsets())
+                .boxed()
+                .toList();
+        ShareLogReader.Read read = reader.read(offsets, "", LETTER_BYTES, Integer.MAX_VALUE);
+        DeadLetterSources.Builder result = DeadLetterSources.newBuilder();
+        read.records().forEach(letter -> source(group, letter).ifPresent(result::addSources));
+        return result.setRange(RedriveResponse.newBuilder()
+                        .setFirstOffset(first)
+                        .setNextOffset(first + read.offsets())
+                        .setEndOffset(end)
+                        .setSkipped(read.offsets() - read.missing().size() - result.getSourcesCount()))
+                .build();
     }
 
     private static Optional<DeadLetterSource> source(String group, ConsumedRecord.Builder letter) {
@@ -116,8 +119,22 @@ public final class Redrives {
     public static CompletableFuture<ReopenedRecords> reopen(
             SharePartitionManager partitions, String group, ReopenRecords request) {
         PartitionId id = ShareGroups.partitionId(request.getPartition());
+        Set<DeadLetterSource> present = new LinkedHashSet<>();
         return partitions
-                .read(group, id, (reader, config) -> find(reader, id, config, request))
+                .read(
+                        group,
+                        id,
+                        (reader, config) -> reader.readEach(
+                                        partitions.readers(),
+                                        new TreeSet<>(request.getOffsetsList()).headSet(reader.readableEnd(), false),
+                                        (part, offsets) ->
+                                                find(part, id, part.scanAt(offsets, config), request, present))
+                                .thenApply(records -> new Found(
+                                        records,
+                                        present,
+                                        reader.log().logStart(),
+                                        reader.readableEnd(),
+                                        reader.log().view().logEnd())))
                 .thenCompose(found -> partitions.update(group, id, (state, now) -> reopen(state, request, found, now)))
                 .thenApply(result -> result.orElseThrow(() -> FlotillaError.notApplied(
                                 ErrorCode.OFFSET_NOT_AVAILABLE,
@@ -135,10 +152,13 @@ public final class Redrives {
                         .toList();
     }
 
-    private static Found find(ShareLogReader reader, PartitionId id, ShareGroupConfig config, ReopenRecords request) {
-        long end = reader.readableEnd();
-        List<ScannedRecord> records =
-                reader.scanAt(new TreeSet<>(request.getOffsetsList()).headSet(end, false), config);
+    /** Adds the request's sources that match these records to {@code present}, and returns the records. */
+    private static List<ScannedRecord> find(
+            ShareLogReader reader,
+            PartitionId id,
+            List<ScannedRecord> records,
+            ReopenRecords request,
+            Set<DeadLetterSource> present) {
         Map<Long, SourceBatch> batches = SourceBatch.at(
                 reader, id.topic(), records.stream().map(ScannedRecord::offset).toList());
         Map<Long, Long> hashes = valueHashes(
@@ -150,7 +170,7 @@ public final class Redrives {
                         .distinct()
                         .sorted()
                         .toList());
-        Set<DeadLetterSource> present = new LinkedHashSet<>();
+
         for (DeadLetterSource source : sources(request)) {
             SourceBatch batch = batches.get(source.getOffset());
             if (batch != null
@@ -161,12 +181,7 @@ public final class Redrives {
                 present.add(source);
             }
         }
-        return new Found(
-                records,
-                present,
-                reader.log().view().logStart(),
-                end,
-                reader.log().view().logEnd());
+        return records;
     }
 
     private static Map<Long, Long> valueHashes(ShareLogReader reader, List<Long> offsets) {

@@ -6,6 +6,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.broker.coordinator.share.core.Acquisition;
 import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.TimeSearch;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.broker.storage.segment.LogReaders;
@@ -13,7 +14,6 @@ import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.LogTruncatedException;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.ReadClass;
-import io.flotilla.broker.storage.segment.TimestampedOffset;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -35,9 +35,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -45,7 +48,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a partition's committed records for a share group, without markers and, under read_committed, without aborted
- * records. Its methods block, so call them through {@link #async}, on the {@link #executor} of their first offset.
+ * records. Its methods block, so call them through {@link #async}, on the {@link #executor} of their first offset. They
+ * read only the view, so a remote offset needs the reader {@link #at} it.
  */
 public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
@@ -109,6 +113,50 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         }
     }
 
+    /** A reader whose view has the offset, unless that is out of range; see {@link CommittedLog#at}. */
+    CompletableFuture<ShareLogReader> at(long offset) {
+        return log.at(offset).thenApply(part -> new ShareLogReader(part, readCommitted));
+    }
+
+    /** Runs a read with the reader {@link #at} its first offset. */
+    <T> CompletableFuture<T> readAt(LogReaders readers, long offset, Function<ShareLogReader, T> read) {
+        return at(offset).thenCompose(part -> async(part.executor(readers, offset), () -> read.apply(part)));
+    }
+
+    /** Runs a read for each remote chunk that has some of the offsets, and then for the local log. */
+    <T> CompletableFuture<List<T>> readEach(
+            LogReaders readers,
+            NavigableSet<Long> offsets,
+            BiFunction<ShareLogReader, NavigableSet<Long>, List<T>> read) {
+        var all = new CompletableFuture<List<T>>();
+        readEach(readers, new TreeSet<>(offsets).tailSet(log.logStart(), true), read, new ArrayList<>(), all);
+        return all;
+    }
+
+    private <T> void readEach(
+            LogReaders readers,
+            NavigableSet<Long> offsets,
+            BiFunction<ShareLogReader, NavigableSet<Long>, List<T>> read,
+            List<T> found,
+            CompletableFuture<List<T>> all) {
+        if (offsets.isEmpty()) {
+            all.complete(found);
+            return;
+        }
+        var unused = readAt(readers, offsets.first(), part -> {
+                    long end = log.isRemote(offsets.first()) ? part.log.view().logEnd() : Long.MAX_VALUE;
+                    found.addAll(read.apply(part, offsets.headSet(end, false)));
+                    return offsets.tailSet(end, true);
+                })
+                .whenComplete((rest, failure) -> {
+                    if (failure == null) {
+                        readEach(readers, rest, read, found, all);
+                    } else {
+                        all.completeExceptionally(failure);
+                    }
+                });
+    }
+
     /** Where to run a read from this offset on. */
     public Executor executor(LogReaders readers, long offset) {
         return readers.executor(log.view(), offset, ReadClass.CONSUMER);
@@ -147,18 +195,16 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     }
 
     /** Where a new share partition starts; see {@link ShareGroupConfig#offsetReset}. */
-    long initialOffset(String reset, long nowMs) {
-        if (reset.equals("earliest")) {
-            return log.view().logStart();
-        } else if (reset.equals("latest")) {
-            return readableEnd();
+    CompletableFuture<Long> initialOffset(LogReaders readers, String reset, long nowMs) {
+        if (reset.equals("earliest") || reset.equals("latest")) {
+            return async(readers.cached(), () -> reset.equals("earliest") ? log.logStart() : readableEnd());
         }
         long sinceMs =
                 nowMs - Duration.parse(reset.substring(reset.indexOf(':') + 1)).toMillis();
-        return log.view()
-                .findByTimestamp(Math.max(0, sinceMs), readableEnd())
-                .map(TimestampedOffset::offset)
-                .orElse(readableEnd());
+        var search = new TimeSearch(log, OptionalLong.of(Math.max(0, sinceMs)), readCommitted);
+        return async(readers.executor(log.view(), 0, ReadClass.LOOKUP), search::run)
+                .thenCompose(search::withRemote)
+                .thenApply(found -> found.offset() < 0 ? readableEnd() : found.offset());
     }
 
     /** Scans up to {@code limit} records, at least 1, from an offset below the readable end. */
@@ -256,14 +302,16 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     }
 
     /**
-     * Reads the records at ascending offsets, up to 1 MiB or one record. They lack their topic and partition.
+     * Reads the records at ascending offsets, up to 1 MiB or one record, and the end of the view. They lack their topic
+     * and partition.
      *
      * @param expectedBytes the expected size of a record
      * @param bytesMax limits each record and their total, as parts of a response
      */
     public Read read(List<Long> offsets, String topic, int expectedBytes, int bytesMax) {
         var collector = new Collector(offsets, RECORD_OVERHEAD_BYTES + topic.length(), bytesMax);
-        while (collector.wanted() != Long.MAX_VALUE) {
+        while (collector.wanted()
+                < (collector.read.offsets() == 0 ? Long.MAX_VALUE : log.view().logEnd())) {
             long sliceBytes =
                     Math.min(SLICE_BYTES_MAX, (long) collector.consecutive() * (expectedBytes + BATCH_OVERHEAD_BYTES));
             withBatches(collector.wanted(), (int) sliceBytes, batches -> {

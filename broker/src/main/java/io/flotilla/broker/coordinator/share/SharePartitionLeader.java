@@ -9,9 +9,11 @@ import io.flotilla.broker.coordinator.share.core.LockAction;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.context.CommittedLogPublisher;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.model.error.ErrorCode;
@@ -32,7 +34,6 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -93,6 +94,12 @@ final class SharePartitionLeader {
     private @Nullable Running running;
     private boolean loading;
     private boolean scanning;
+
+    /** Whether the scan in progress reads remote storage. Expired requests do not wait long for that. */
+    private boolean scanningRemote;
+
+    /** Whether the next records to deliver are being downloaded. */
+    private boolean downloading;
 
     /**
      * The deadlines of the woken requests that have not come back, oldest first. As many records are withheld from all
@@ -220,6 +227,12 @@ final class SharePartitionLeader {
             unload(ShareErrors.unloaded("this broker no longer leads the partition"));
         } else if (log == null) {
             schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
+        } else if (running == null && log.logStart() < 0) {
+            if (now.nanos() - createdNanos > CATCH_UP_NANOS) {
+                unload(TieredLog.LOADING);
+            } else {
+                schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
+            }
         } else if (running == null && !loading && now.nanos() - createdNanos > NO_MEMORY_TIMEOUT_NANOS) {
             unload(FlotillaError.notApplied(
                     ErrorCode.OVERLOADED,
@@ -304,14 +317,14 @@ final class SharePartitionLeader {
         for (Update update : takeUpdates()) {
             loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure(), update.deferrable());
         }
-        state.advanceLogStart(reader.log().view().logStart());
+        state.advanceLogStart(reader.log().logStart());
         purges.advance(state, loaded.writer(), reader);
         boolean wanted = !waiting.isEmpty();
         boolean stalled = loaded.writer().isStalled(now.nanos());
         while (!woken.isEmpty() && woken.element() <= now.nanos()) {
             woken.remove();
         }
-        if (wanted && !stalled) {
+        if (wanted && !stalled && !downloading) {
             serve(loaded, reader, now);
         }
         boolean mayRespond = false;
@@ -319,6 +332,10 @@ final class SharePartitionLeader {
             limitMemory(loaded, now);
             boolean caughtUp = (!wanted && purges.isEmpty()) || !scan(state, reader, now);
             mayRespond = caughtUp || now.nanos() - firstExpiredNanos > CATCH_UP_NANOS;
+        }
+        if ((downloading || scanningRemote) && !expired.isEmpty()) {
+            mayRespond = now.nanos() - firstExpiredNanos > CATCH_UP_NANOS;
+            schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
         }
         if (mayRespond && !stalled) {
             for (AcquireRequest request : List.copyOf(expired)) {
@@ -367,14 +384,14 @@ final class SharePartitionLeader {
         requests.sort(Comparator.comparing(request -> !id().equals(request.wokenBy)));
         for (AcquireRequest request : requests) {
             int available = state.acquirable(reader.readableEnd());
-            if (available <= (id().equals(request.wokenBy) ? 0 : woken.size())) {
+            if (downloading || available <= (id().equals(request.wokenBy) ? 0 : woken.size())) {
                 return;
             } else if (request.params.recordsMax() > 0) {
                 int share =
                         Math.min(request.params.recordsMax(), Math.max(1, available / (waiting.size() + woken.size())));
                 Acquisition acquisition = state.acquire(request.params, share, reader.readableEnd(), now);
                 if (!acquisition.records().isEmpty()) {
-                    deliver(loaded, request, new AcquireResult.Locked(context.topic, id(), acquisition, reader), now);
+                    deliverOrDownload(loaded, request, acquisition, reader, now);
                 }
             } else {
                 woken.add(now.nanos() + WOKEN_NANOS);
@@ -384,20 +401,36 @@ final class SharePartitionLeader {
         }
     }
 
+    /** No lock is held during a download: its expiry would count as a failed delivery. */
+    private void deliverOrDownload(
+            Running loaded, AcquireRequest request, Acquisition acquisition, ShareLogReader reader, EventTime now) {
+        CompletableFuture<ShareLogReader> download =
+                reader.at(acquisition.records().get(0).offset());
+        ShareLogReader source = CompletableFutures.resultNow(download);
+        if (source != null) {
+            deliver(loaded, request, new AcquireResult.Locked(context.topic, id(), acquisition, source), now);
+            return;
+        }
+        undo(loaded.state(), acquisition);
+        downloading = true;
+        context.then(download, cached -> downloading = false, error -> {
+            downloading = false;
+            failRequests(error);
+        });
+    }
+
+    private void undo(SharePartition state, Acquisition acquisition) {
+        for (Acquisition.Delivery record : acquisition.records()) {
+            state.acknowledge(new LockAck(record.offset(), acquisition.lockId(), LockAction.UNDO), context.now());
+        }
+    }
+
     /** An ordered record waits until its lock is durable, and with it the end of its predecessor. */
     private void deliver(Running loaded, AcquireRequest request, AcquireResult.Locked locked, EventTime now) {
         request.claim();
         Runnable respond = () -> {
             if (!request.complete(locked, null)) {
-                locked.acquisition()
-                        .records()
-                        .forEach(record -> loaded.state()
-                                .acknowledge(
-                                        new LockAck(
-                                                record.offset(),
-                                                locked.acquisition().lockId(),
-                                                LockAction.UNDO),
-                                        context.now()));
+                undo(loaded.state(), locked.acquisition());
                 context.wake();
             }
         };
@@ -448,15 +481,18 @@ final class SharePartitionLeader {
             startScan(
                     state,
                     state.scanBytes(offsets.size(), rescan.limit()),
-                    offsets.isEmpty() ? Runnable::run : reader.executor(context.ports.readers(), offsets.first()),
-                    () -> unfiltered.scanAt(offsets, current),
+                    reader,
+                    offsets.isEmpty() ? Long.MAX_VALUE : offsets.first(),
+                    () -> unfiltered.readEach(
+                            context.ports.readers(), offsets, (part, some) -> part.scanAt(some, current)),
                     scanned -> state.onRescanned(rescan, scanned, context.now()));
         } else if (limit > 0) {
             startScan(
                     state,
                     state.scanBytes(limit, limit),
-                    reader.executor(context.ports.readers(), from),
-                    () -> reader.scan(from, limit, current),
+                    reader,
+                    from,
+                    () -> reader.readAt(context.ports.readers(), from, part -> part.scan(from, limit, current)),
                     scan -> {
                         if (state.nextOffset() == from) { // otherwise a purge or retention has counted some of it
                             state.onCompacted(scan.end() - from - scan.records().size() - scan.hidden());
@@ -468,26 +504,41 @@ final class SharePartitionLeader {
     }
 
     private <T> void startScan(
-            SharePartition state, long bytes, Executor executor, Supplier<T> scan, Consumer<T> onScanned) {
+            SharePartition state,
+            long bytes,
+            ShareLogReader reader,
+            long from,
+            Supplier<CompletableFuture<T>> scan,
+            Consumer<T> onScanned) {
+        Consumer<FlotillaError> onFailure = error -> {
+            endScan(state);
+            purges.onScanFailed();
+            failRequests(error);
+        };
+        CompletableFuture<ShareLogReader> download = reader.at(from);
+        if (!download.isDone()) { // reserves no memory meanwhile
+            scanning = true;
+            scanningRemote = true;
+            context.then(download, cached -> endScan(state), onFailure);
+            return;
+        }
         if (!memory.reserveScan(bytes)) {
             return;
         }
         scanning = true;
+        scanningRemote = reader.log().isRemote(from);
         context.then(
-                ShareLogReader.async(executor, scan),
+                scan.get(),
                 result -> {
                     onScanned.accept(result);
                     endScan(state);
                 },
-                error -> {
-                    endScan(state);
-                    purges.onScanFailed();
-                    failRequests(error);
-                });
+                onFailure);
     }
 
     private void endScan(SharePartition state) {
         scanning = false;
+        scanningRemote = false;
         memory.settle(state.heapBytes(), state.parkedBytes());
     }
 

@@ -8,9 +8,10 @@ import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.network.ThrottledWarning;
-import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
@@ -139,9 +140,13 @@ public final class SharePartitionManager {
         return result;
     }
 
-    /** Reads a partition that this broker leads, without aborted records. Fails with a FlotillaException. */
+    LogReaders readers() {
+        return ports.readers();
+    }
+
+    /** Starts a read of a partition that this broker leads, without aborted records. Fails with a FlotillaException. */
     public <R> CompletableFuture<R> read(
-            String group, PartitionId id, BiFunction<ShareLogReader, ShareGroupConfig, R> read) {
+            String group, PartitionId id, BiFunction<ShareLogReader, ShareGroupConfig, CompletableFuture<R>> read) {
         CommittedLog log = ports.partitions()
                 .apply(id)
                 .map(partition -> partition.publisher().current())
@@ -150,9 +155,9 @@ public final class SharePartitionManager {
         return log == null
                 ? CompletableFuture.failedFuture(
                         ShareErrors.unloaded("it does not lead " + id).exception())
-                : ShareLogReader.async(
-                        ports.readers().executor(log.view(), 0, ReadClass.CONSUMER),
-                        () -> read.apply(new ShareLogReader(log, true), config));
+                : log.logStart() < 0
+                        ? CompletableFuture.failedFuture(TieredLog.LOADING.exception())
+                        : read.apply(new ShareLogReader(log, true), config);
     }
 
     /** Discards a group's state, after its coordinator has reset or deleted it. Otherwise the next write finds out. */

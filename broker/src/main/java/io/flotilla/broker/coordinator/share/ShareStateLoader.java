@@ -4,8 +4,6 @@ import io.flotilla.broker.coordinator.share.core.AcquireParams;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.replication.partition.request.EpochEndParams;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
-import io.flotilla.broker.storage.segment.ReadClass;
-import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.ShareGroupConfig;
@@ -37,18 +35,15 @@ final class ShareStateLoader {
                 .setLeaderEpoch(context.leaderEpoch);
         if (first != null
                 && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default
-            request.setEarliestOffset(reader.log().view().logStart()).setFromEarliest(first.member() == null);
+            request.setEarliestOffset(reader.log().logStart()).setFromEarliest(first.member() == null);
         }
         String offsetReset =
                 isRetained(context) ? "earliest" : config.offsetReset().isEmpty() ? "latest" : config.offsetReset();
         long nowMs = context.ports.clock().wallMs();
-        return ShareLogReader.async(
-                        offsetReset.equals("earliest") || offsetReset.equals("latest")
-                                ? context.ports.readers().cached()
-                                : context.ports.readers().executor(reader.log().view(), 0, ReadClass.LOOKUP),
-                        () -> first == null
-                                ? request
-                                : request.setInitialOffset(reader.initialOffset(offsetReset, nowMs)))
+        return (first == null
+                        ? ShareLogReader.async(context.ports.readers().cached(), () -> request)
+                        : reader.initialOffset(context.ports.readers(), offsetReset, nowMs)
+                                .thenApply(request::setInitialOffset))
                 .thenCompose(load ->
                         context.ports.coordinator().apply(context.request().setLoad(load)))
                 .thenCompose(response -> logEnd(
@@ -82,10 +77,8 @@ final class ShareStateLoader {
                                         new EpochEndParams(
                                                 context.leaderEpoch, progress.getScannedEpoch(), Long.MAX_VALUE),
                                         ResultCallback.of(
-                                                found -> end.complete(
-                                                        found.end().epoch() == EpochEnd.NO_EPOCH
-                                                                ? bounds.logStart()
-                                                                : found.end().endOffset()),
+                                                found ->
+                                                        end.complete(found.end().endOffset()),
                                                 onFailure));
                             }
                         },

@@ -197,7 +197,8 @@ final class PartitionTask {
                 summary.toBuilder()
                         .clearEpochs()
                         .addAllEpochs(epochsOf(summary, knownEpochs))
-                        .build());
+                        .build(),
+                manager.reader);
         long localStart = leader.log().view().logStart();
         if (tiered.hasObjects() && localStart > tiered.endOffset()) {
             LOG.warn(

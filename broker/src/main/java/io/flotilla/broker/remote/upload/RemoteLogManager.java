@@ -4,6 +4,7 @@ import io.flotilla.broker.remote.manifest.ManifestClient;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
+import io.flotilla.broker.replication.partition.request.RemoteReader;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import java.util.LinkedHashMap;
@@ -29,6 +30,7 @@ public final class RemoteLogManager {
 
     final RemotePorts ports;
     final ManifestClient manifests;
+    final RemoteReader reader;
     final Supplier<Optional<ObjectKeys>> generation;
     final Supplier<UUID> uuids;
     final Clock clock;
@@ -63,11 +65,13 @@ public final class RemoteLogManager {
     public RemoteLogManager(
             RemotePorts ports,
             ManifestClient manifests,
+            RemoteReader reader,
             Supplier<Optional<ObjectKeys>> generation,
             Supplier<UUID> uuids,
             Clock clock) {
         this.ports = ports;
         this.manifests = manifests;
+        this.reader = reader;
         this.generation = generation;
         this.uuids = uuids;
         this.clock = clock;

@@ -103,11 +103,11 @@ final class ReadOnlyReplica implements ReplicaRole {
             callback.onFailure(context.errors().storage(Outcome.NOT_APPLIED, failure));
             throw failure;
         }
-        if (params.offset() < log.view().logStart()) {
+        if (params.offset() < log.view().logStart() && !log.isRemote(params.offset())) {
             callback.onFailure(
                     context.errors().outOfRange(params.offset(), context.log().logStart(), readableEnd()));
         } else if (slice == null || slice.isEmpty()) {
-            // The log has changed, the batch extends past the readable end, or its transaction is open.
+            // The log has changed, or the batch is remote, extends past the readable end, or is in an open transaction.
             callback.onFailure(unavailableError());
         } else if (slice.length() > params.maxBatchBytes()) {
             slice.close();
@@ -123,7 +123,11 @@ final class ReadOnlyReplica implements ReplicaRole {
         FlotillaError epoch = context.errors().checkEpochWithoutHint(params.leaderEpoch(), leaderEpoch);
         if (epoch != null) {
             callback.onFailure(epoch);
-        } else if (params.spec() == OffsetSpec.EARLIEST) {
+        } else if (params.spec() != OffsetSpec.EARLIEST_LOCAL
+                && context.tiered().isTiered()
+                && view().logStart() > 0) {
+            callback.onFailure(unavailableError());
+        } else if (params.spec() == OffsetSpec.EARLIEST || params.spec() == OffsetSpec.EARLIEST_LOCAL) {
             long logStart = context.log().logStart();
             var start = new OffsetSearchResult(
                     logStart, -1, leaderEpoch, context.log().epochs().epochAt(logStart));

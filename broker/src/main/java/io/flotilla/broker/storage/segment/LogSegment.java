@@ -383,6 +383,12 @@ public final class LogSegment {
         sizeBytes += batch.sizeBytes();
     }
 
+    /** Adds an abort whose marker follows the last batch, in a segment that is read without its successors. */
+    void indexAbort(MarkerIndex.Abort abort) {
+        index().markers().append(abort.producerId(), abort.firstOffset(), abort.markerOffset());
+        markers = index().markers().bounds();
+    }
+
     /** Whether a non-empty region can be appended without rolling for size, time, aborts or offset overflow. */
     public boolean fits(BatchRegion batches, int segmentBytes, long segmentMs) {
         if (sizeBytes == 0) {

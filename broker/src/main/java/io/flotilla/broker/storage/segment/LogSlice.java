@@ -47,7 +47,7 @@ public final class LogSlice implements AutoCloseable {
         this.open = segment != null;
     }
 
-    static LogSlice empty(long offset) {
+    public static LogSlice empty(long offset) {
         return new LogSlice(null, 0, 0, offset, offset, false, TruncationTracker.NONE);
     }
 

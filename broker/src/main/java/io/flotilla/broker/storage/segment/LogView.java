@@ -350,6 +350,21 @@ public final class LogView {
         current.reportCorruption(found);
     }
 
+    /** A view without the records below the offset. */
+    public LogView from(long offset) {
+        return new LogView(list, Math.max(logStart, offset), logEnd, lastSegmentBytes, current);
+    }
+
+    /** The first offset that is not in a segment which the log has deleted since. */
+    public long retainedStart() {
+        for (LogSegment segment : segments) {
+            if (!segment.isReleasedByLog()) {
+                return Math.max(logStart, segment.baseOffset());
+            }
+        }
+        return logEnd;
+    }
+
     /** A view that ends before the batch containing the offset. */
     public LogView below(long offset) {
         if (offset >= logEnd) {

@@ -64,7 +64,7 @@ public final class MarkerIndex {
         }
     }
 
-    private void append(long producerId, long firstOffset, long markerOffset) {
+    void append(long producerId, long firstOffset, long markerOffset) {
         Bounds before = bounds;
         int at = before.aborts() * FIELDS;
         long[] array = at < aborts.length ? aborts : Arrays.copyOf(aborts, Math.max(FIELDS, 2 * at));

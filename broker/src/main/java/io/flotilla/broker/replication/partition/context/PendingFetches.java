@@ -4,9 +4,11 @@ import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.DelayedFetch;
 import io.flotilla.broker.replication.partition.request.FetchParams;
 import io.flotilla.broker.replication.partition.request.ReadingCallback;
+import io.flotilla.broker.replication.partition.request.RemoteReader;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.model.error.FlotillaError;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +21,9 @@ public final class PendingFetches {
     private final Set<DelayedFetch> delayed = new LinkedHashSet<>();
     /** The delayed fetches that wait for the disk. They do not expire, because their records exist. */
     private final Map<DelayedFetch, DiskRead> reads = new HashMap<>();
+
+    /** Those that wait for remote storage, which has its own timeout. */
+    private final Set<DelayedFetch> downloading = new HashSet<>();
 
     /** The high watermark at the last completion attempt. */
     private long lastHighWatermark = -1;
@@ -64,6 +69,7 @@ public final class PendingFetches {
 
     public void cancel(DelayedFetch fetch) {
         delayed.remove(fetch);
+        downloading.remove(fetch);
         DiskRead read = reads.remove(fetch);
         if (read != null) {
             read.cancel();
@@ -93,8 +99,11 @@ public final class PendingFetches {
         FetchParams params = fetch.params();
         int bytesMax = Math.min(params.maxBytes(), params.maxBatchBytes());
         CommittedLog log = CommittedLog.of(context.log(), highWatermark, leaderEpoch, context.tiered());
-        if (reads.containsKey(fetch)) {
+        if (reads.containsKey(fetch) || downloading.contains(fetch)) {
             return false;
+        }
+        if (log.isRemote(params.offset())) {
+            return readRemote(fetch, log);
         }
         if (!log.isCached(params, context.services().readers())) {
             if (fetch.callback() instanceof ReadingCallback reader) {
@@ -117,11 +126,36 @@ public final class PendingFetches {
                     .onFailure(context.errors()
                             .outOfRange(
                                     params.offset(),
-                                    context.log().logStart(),
+                                    log.logStart(),
                                     context.log().logEnd()));
             return true;
         }
         return tryRespond(fetch, log, slice, bytesMax, expired);
+    }
+
+    /** Returns whether the fetch is complete. A failure here says nothing about the local log. */
+    private boolean readRemote(DelayedFetch fetch, CommittedLog log) {
+        FetchParams params = fetch.params();
+        if (fetch.callback() instanceof ReadingCallback reader) {
+            reader.onReadable(log, params);
+            return true;
+        }
+        downloading.add(fetch);
+        var unused = log.at(params.offset())
+                .thenCompose(chunk -> context.services()
+                        .readers()
+                        .read(chunk.view(), params.offset(), fetch.readClass(), () -> chunk.slice(params)))
+                .whenComplete((slice, failure) -> context.execute(() -> {
+                    boolean wanted = downloading.remove(fetch) && delayed.remove(fetch) && !fetch.cancelled();
+                    if (slice != null && wanted) {
+                        tryRespond(fetch, log, slice, 0, true);
+                    } else if (slice != null) {
+                        slice.close();
+                    } else if (wanted) {
+                        fetch.callback().onFailure(RemoteReader.errorOf(failure));
+                    }
+                }));
+        return false;
     }
 
     private void onRead(DelayedFetch fetch, CommittedLog log, int bytesMax, DiskRead read) {

@@ -425,6 +425,9 @@ public final class FollowerReplica implements ReplicaRole {
                     ? epoch.withLeader(unavailableError().leader().orElseThrow())
                     : epoch;
         }
+        if (params.offset() < context.log().logStart() && context.tiered().isTiered()) {
+            return unavailableError(); // only the leader reads remote storage
+        }
         if (params.offset() > context.log().logEnd()) {
             return errors.notReplicated(params.offset(), context.log().logEnd())
                     .withLeader(unavailableError().leader().orElseThrow());

@@ -38,8 +38,8 @@ import io.flotilla.broker.replication.partition.request.OffsetSpec;
 import io.flotilla.broker.replication.partition.request.RecordRules;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.partition.request.TieredLog;
+import io.flotilla.broker.replication.partition.request.TimeSearch;
 import io.flotilla.broker.storage.AppendedRange;
-import io.flotilla.broker.storage.LeaderEpochCache;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.RetentionPolicy;
 import io.flotilla.broker.storage.TimestampBounds;
@@ -49,7 +49,6 @@ import io.flotilla.broker.storage.producer.ProducerState;
 import io.flotilla.broker.storage.producer.ProducerStateEntry;
 import io.flotilla.broker.storage.producer.SequenceCheckResult;
 import io.flotilla.broker.storage.segment.LogCorruption;
-import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.broker.storage.truncation.FollowerLog;
 import io.flotilla.model.call.CallContext;
@@ -65,6 +64,7 @@ import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -445,10 +445,7 @@ public final class LeaderReplica implements ReplicaRole {
         } else if (mayRedirect(params)) {
             followerFetches.addReadReplica(params.replica());
             context.markDirty();
-            fetch.callback()
-                    .onResult(
-                            CommittedLog.of(context.log(), state.highWatermark(), state.leaderEpoch(), context.tiered())
-                                    .redirect(params));
+            fetch.callback().onResult(committed().redirect(params));
         } else if (fetches.isFull()) {
             fetch.callback()
                     .onFailure(context.errors()
@@ -483,7 +480,7 @@ public final class LeaderReplica implements ReplicaRole {
                     .onFailure(context.errors()
                             .outOfRange(
                                     offset,
-                                    context.log().logStart(),
+                                    committed().logStart(),
                                     context.log().logEnd()));
         } else {
             completeOrDelay(fetch);
@@ -497,17 +494,32 @@ public final class LeaderReplica implements ReplicaRole {
 
     @Override
     public void findOffset(OffsetSearchParams params, ResultCallback<OffsetSearch> callback) {
+        TieredLog tiered = context.tiered();
+        long start = committed().logStart();
         FlotillaError epoch = context.errors().checkLeaderEpoch(params.leaderEpoch(), state.leaderEpoch());
         if (epoch != null) {
             callback.onFailure(epoch);
+        } else if (params.spec() == OffsetSpec.EARLIEST_LOCAL) {
+            callback.onResult(earliestLocal());
+        } else if (params.spec() == OffsetSpec.LATEST_TIERED
+                ? tiered.isLoading()
+                : params.spec() != OffsetSpec.LATEST && start < 0) {
+            callback.onFailure(TieredLog.LOADING);
         } else if (params.spec() == OffsetSpec.EARLIEST) {
-            callback.onResult(earliest());
+            callback.onResult(start < context.log().logStart() ? known(start, tiered.epochAt(start)) : earliestLocal());
+        } else if (params.spec() == OffsetSpec.LATEST_TIERED) {
+            long last = tiered.hasObjects() ? tiered.endOffset() - 1 : -1;
+            callback.onResult(known(last, tiered.epochAt(last)));
         } else {
             confirmLogEnd(params.deadlineNanos(), callback, () -> callback.onResult(search(params)));
         }
     }
 
-    private OffsetSearch earliest() {
+    private CommittedLog committed() {
+        return CommittedLog.of(context.log(), state.highWatermark(), state.leaderEpoch(), context.tiered());
+    }
+
+    private OffsetSearch earliestLocal() {
         PartitionLog log = context.log();
         boolean empty = log.logStart() == log.logEnd();
         return known(log.logStart(), empty ? state.leaderEpoch() : log.epochs().epochAt(log.logStart()));
@@ -522,14 +534,10 @@ public final class LeaderReplica implements ReplicaRole {
         if (params.spec() == OffsetSpec.LATEST) {
             return known(upper, state.leaderEpoch());
         }
-        LogView view = context.log().view();
-        int epoch = state.leaderEpoch();
-        LeaderEpochCache epochs = context.log().epochs().copy();
-        boolean byTime = params.spec() == OffsetSpec.TIMESTAMP;
-        return () -> (byTime ? view.findByTimestamp(params.timestampMs(), upper) : view.maxTimestamp(upper))
-                .map(found -> new OffsetSearchResult(
-                        found.offset(), found.timestampMs(), epoch, epochs.epochAt(found.offset())))
-                .orElse(new OffsetSearchResult(-1, -1, epoch, EpochEnd.NO_EPOCH));
+        return new TimeSearch(
+                committed(),
+                params.spec() == OffsetSpec.TIMESTAMP ? OptionalLong.of(params.timestampMs()) : OptionalLong.empty(),
+                params.readCommitted());
     }
 
     @Override
@@ -538,14 +546,22 @@ public final class LeaderReplica implements ReplicaRole {
         if (epoch != null) {
             callback.onFailure(epoch);
         } else if (params.requestedEpoch() < state.leaderEpoch()) {
-            callback.onResult(epochEnd(params)); // the end offset of an earlier epoch is final
+            respondWithEpochEnd(params, callback); // the end offset of an earlier epoch is final
         } else {
-            confirmLogEnd(params.deadlineNanos(), callback, () -> callback.onResult(epochEnd(params)));
+            confirmLogEnd(params.deadlineNanos(), callback, () -> respondWithEpochEnd(params, callback));
         }
     }
 
-    private EpochEndResult epochEnd(EpochEndParams params) {
-        return new EpochEndResult(context.log().endOffsetForEpoch(params.requestedEpoch()), state.leaderEpoch());
+    private void respondWithEpochEnd(EpochEndParams params, ResultCallback<EpochEndResult> callback) {
+        EpochEnd end = context.log().endOffsetForEpoch(params.requestedEpoch());
+        boolean remote = end.epoch() == EpochEnd.NO_EPOCH
+                && committed().logStart() < context.log().logStart();
+        if (remote && context.tiered().isLoading()) {
+            callback.onFailure(TieredLog.LOADING);
+        } else {
+            callback.onResult(new EpochEndResult(
+                    remote ? context.tiered().endOffsetForEpoch(params.requestedEpoch()) : end, state.leaderEpoch()));
+        }
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.disk.DiskException;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,29 @@ public record CommittedLog(LogView view, long highWatermark, long lastStableOffs
     /** Loop only. */
     public static CommittedLog of(PartitionLog log, long highWatermark, int leaderEpoch, TieredLog tiered) {
         return new CommittedLog(log.view(), highWatermark, log.lastStableOffset(highWatermark), leaderEpoch, tiered);
+    }
+
+    /** The log start offset that clients see, at most the local one; -1 if only an unloaded manifest has it. */
+    public long logStart() {
+        return view.logStart() == 0 ? 0 : Math.min(view.logStart(), tiered.logStart(view.logStart()));
+    }
+
+    /** Whether the offset is, or may be, only in remote storage. Read it through {@link #at} then. */
+    public boolean isRemote(long offset) {
+        return offset < view.logStart() && offset >= Math.max(0, logStart());
+    }
+
+    /** This log, or for a remote offset one whose view is its {@linkplain RemoteReader#chunk chunk}. */
+    public CompletableFuture<CommittedLog> at(long offset) {
+        if (!isRemote(offset)) {
+            return CompletableFuture.completedFuture(this);
+        }
+        RemoteReader reader = tiered.reader();
+        return reader == null
+                ? CompletableFuture.failedFuture(TieredLog.LOADING.exception())
+                : reader.chunk(Objects.requireNonNull(tiered.id()), offset, view.logStart())
+                        .thenApply(chunk -> new CommittedLog(
+                                chunk.from(logStart()), highWatermark, lastStableOffset, leaderEpoch, tiered));
     }
 
     /** The offset up to which a fetch or search may read. */
@@ -40,18 +64,13 @@ public record CommittedLog(LogView view, long highWatermark, long lastStableOffs
     }
 
     public FetchResult result(LogSlice records) {
-        return new FetchResult(records, highWatermark, lastStableOffset, view.logStart(), leaderEpoch, -1);
+        return new FetchResult(records, highWatermark, lastStableOffset, logStart(), leaderEpoch, -1);
     }
 
     /** An empty result that sends the consumer to the fetch's replica. This log must cover the fetch. Does no I/O. */
     public FetchResult redirect(FetchParams params) {
         return new FetchResult(
-                skip(params).records(),
-                highWatermark,
-                lastStableOffset,
-                view.logStart(),
-                leaderEpoch,
-                params.replica());
+                skip(params).records(), highWatermark, lastStableOffset, logStart(), leaderEpoch, params.replica());
     }
 
     /** Whether the fetch's epoch and offset are valid here. If not, only the partition's loop can respond. */
@@ -78,6 +97,6 @@ public record CommittedLog(LogView view, long highWatermark, long lastStableOffs
 
     /** An empty result with the current offsets, for a fetch that this log covers. Does no I/O. */
     public FetchResult skip(FetchParams params) {
-        return result(Objects.requireNonNull(view.read(params.offset(), 0, params.offset())));
+        return result(LogSlice.empty(params.offset()));
     }
 }

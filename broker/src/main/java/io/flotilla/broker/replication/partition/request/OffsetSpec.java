@@ -9,5 +9,9 @@ public enum OffsetSpec {
     /** The first record at or after a timestamp. */
     TIMESTAMP,
     /** The record with the largest timestamp. */
-    MAX_TIMESTAMP
+    MAX_TIMESTAMP,
+    /** The first offset on the leader's disk. */
+    EARLIEST_LOCAL,
+    /** The last offset in remote storage. */
+    LATEST_TIERED
 }

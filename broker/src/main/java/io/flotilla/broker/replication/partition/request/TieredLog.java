@@ -2,6 +2,8 @@ package io.flotilla.broker.replication.partition.request;
 
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.truncation.EpochEnd;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.proto.internal.v1.EpochStart;
 import io.flotilla.proto.internal.v1.ManifestId;
 import io.flotilla.proto.internal.v1.ManifestSummary;
@@ -12,9 +14,23 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id null unless the topic is tiered
  * @param summary includes the epochs; null except on a leader that has opened its manifest
+ * @param reader present with the summary
  */
-public record TieredLog(@Nullable ManifestId id, @Nullable ManifestSummary summary) {
+public record TieredLog(
+        @Nullable ManifestId id,
+        @Nullable ManifestSummary summary,
+        @Nullable RemoteReader reader) {
     public static final TieredLog NONE = new TieredLog(null, null);
+
+    /** The response to a request that needs the log start offset while {@link #isLoading}. */
+    public static final FlotillaError LOADING = FlotillaError.notApplied(
+                    ErrorCode.OFFSET_NOT_AVAILABLE,
+                    "this replica has not loaded the partition's manifest of remote storage; retry later")
+            .withRetryAfterMs(100);
+
+    public TieredLog(@Nullable ManifestId id, @Nullable ManifestSummary summary) {
+        this(id, summary, null);
+    }
 
     public boolean isTiered() {
         return id != null;
@@ -63,6 +79,13 @@ public record TieredLog(@Nullable ManifestId id, @Nullable ManifestSummary summa
                 .mapToLong(EpochStart::getStartOffset)
                 .findFirst()
                 .orElse(Long.MAX_VALUE);
+    }
+
+    /** As {@link PartitionLog#endOffsetForEpoch}, for an epoch that precedes the local log. Needs objects. */
+    public EpochEnd endOffsetForEpoch(int epoch) {
+        long start = manifest().getStartOffset();
+        long end = Math.min(firstOffsetAfter(epoch), endOffset());
+        return end <= start ? new EpochEnd(EpochEnd.NO_EPOCH, start) : new EpochEnd(epochAt(end - 1), end);
     }
 
     /** False if the log ends before the uploaded records do, or diverges from them. Loop only. */

@@ -153,7 +153,7 @@ public final class FetchApi {
 
     private void poll(Partition partition, FetchParams params, PollParams poll, PollCallback callback) {
         CommittedLog log = poll.onLoop() ? null : publishedLog(partition, params);
-        if (poll.readFailed()) {
+        if (poll.readFailed() && !isRemote(partition, params)) {
             partition.fetch(params, ResultCallback.of(callback::onResult, callback::onFailure));
         } else if (log == null || !log.covers(params) || !isLatestEpoch(partition, log)) {
             partition.fetch(params, callback);
@@ -162,6 +162,12 @@ public final class FetchApi {
         } else {
             callback.onResult(log.skip(params));
         }
+    }
+
+    /** Local retention may be why a read failed. The poll must not wait for a download then. */
+    private static boolean isRemote(Partition partition, FetchParams params) {
+        CommittedLog log = partition.publisher().current();
+        return log != null && log.isRemote(params.offset());
     }
 
     /** Whether the snapshot has the metadata's leader epoch. A loop stuck in disk I/O leaves a stale snapshot. */

@@ -1,10 +1,12 @@
 package io.flotilla.broker.request.api.data;
 
 import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.FetchParams;
 import io.flotilla.broker.replication.partition.request.FetchResult;
 import io.flotilla.broker.replication.partition.request.OffsetSearchParams;
 import io.flotilla.broker.replication.partition.request.OffsetSpec;
+import io.flotilla.broker.replication.partition.request.RemoteReader;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.LogSlice;
@@ -22,11 +24,13 @@ import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.LagQuery;
 import io.flotilla.proto.internal.v1.LagResult;
 import io.flotilla.proto.internal.v1.MeasureLagRequest;
 import io.flotilla.proto.internal.v1.MeasureLagResponse;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
@@ -105,6 +109,19 @@ public final class LagMeter {
          * @param mayBeGone whether to retry from the log start offset if the offset was deleted
          */
         private void fetchBatch(long from, long end, boolean mayBeGone) {
+            CommittedLog log = partition.publisher().current();
+            RemoteReader remote = log == null ? null : log.tiered().reader();
+            if (log != null && remote != null && log.isRemote(from)) { // an estimate, which needs no download
+                var unused = remote.newestMs(Objects.requireNonNull(log.tiered().id()), from)
+                        .whenComplete((newestMs, failure) -> {
+                            if (failure == null) {
+                                complete(end, path.clock().wallMs() - newestMs);
+                            } else {
+                                fail(StatusErrors.ofFailure(failure));
+                            }
+                        });
+                return;
+            }
             FetchParams first = new FetchParams(
                     Partition.ANY_EPOCH, from, 1, 1, path.clock().nanos(), Integer.MAX_VALUE);
             partition.fetch(first, ReadClass.LOOKUP, ResultCallback.of(response -> read(response, end), error -> {

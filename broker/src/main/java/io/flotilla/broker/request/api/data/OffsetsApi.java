@@ -25,6 +25,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.EpochQuery;
 import io.flotilla.proto.v1.EpochResult;
 import io.flotilla.proto.v1.ListOffsetsQuery;
@@ -157,7 +158,9 @@ public final class OffsetsApi {
                         ErrorCode.KAFKA_STORAGE_ERROR, "the log could not be searched: " + e.getMessage())));
                 return;
             }
-            result.accept(result(found));
+            var unused = search.withRemote(found)
+                    .whenComplete((all, failure) ->
+                            result.accept(failure == null ? result(all) : notFound(StatusErrors.ofFailure(failure))));
         };
         try {
             path.readers().executor(view, view.logStart(), ReadClass.LOOKUP).execute(look);
@@ -231,11 +234,13 @@ public final class OffsetsApi {
             case OFFSET_SPEC_LATEST -> OffsetSpec.LATEST;
             case OFFSET_SPEC_TIMESTAMP -> OffsetSpec.TIMESTAMP;
             case OFFSET_SPEC_MAX_TIMESTAMP -> OffsetSpec.MAX_TIMESTAMP;
-            case OFFSET_SPEC_EARLIEST_LOCAL, OFFSET_SPEC_LATEST_TIERED, OFFSET_SPEC_UNSPECIFIED, UNRECOGNIZED ->
+            case OFFSET_SPEC_EARLIEST_LOCAL -> OffsetSpec.EARLIEST_LOCAL;
+            case OFFSET_SPEC_LATEST_TIERED -> OffsetSpec.LATEST_TIERED;
+            case OFFSET_SPEC_UNSPECIFIED, UNRECOGNIZED ->
                 throw FlotillaError.notApplied(
                                 ErrorCode.INVALID_REQUEST,
                                 "spec " + query.getSpecValue() + " is unknown; use OFFSET_SPEC_EARLIEST, _LATEST,"
-                                        + " _TIMESTAMP or _MAX_TIMESTAMP")
+                                        + " _TIMESTAMP, _MAX_TIMESTAMP, _EARLIEST_LOCAL or _LATEST_TIERED")
                         .exception();
         };
     }
