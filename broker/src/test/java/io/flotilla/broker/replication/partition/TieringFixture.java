@@ -99,7 +99,12 @@ final class TieringFixture implements ObjectStore, ManifestClient {
         var settings = new RemoteSettings(OBJECT_BYTES, INTERVAL_MS, 0, 0, 0, 0);
         var ports = new RemotePorts(this, settings, loop, loop, () -> new SimulatedDisk("cache"));
         manager = new RemoteLogManager(
-                ports, this, () -> Optional.of(new ObjectKeys("cluster", "0-a")), () -> new UUID(0, ++nonce), loop);
+                ports,
+                this,
+                null,
+                () -> Optional.of(new ObjectKeys("cluster", "0-a")),
+                () -> new UUID(0, ++nonce),
+                loop);
     }
 
     /** Replicas share a manifest if they have the same revision. */
