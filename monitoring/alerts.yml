@@ -148,6 +148,18 @@ groups:
         annotations:
           summary: "The key-value store is {{ $value | humanizePercentage }} full; at 100% it rejects new keys and locks"
           runbook: docs/operate/monitoring.md#full-key-value-store
+      - alert: FlotillaRemoteUploadLag
+        expr: max by (job, instance) (flotilla_remote_upload_lag_seconds) > 600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has records that have waited over 10 minutes for their upload"
+          runbook: docs/operate/tiered-storage.md#when-the-bucket-fails
+      - alert: FlotillaCheckpointOld
+        expr: max by (job) (flotilla_backup_checkpoint_age_seconds) > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest checkpoint is over 15 minutes old"
+          runbook: docs/operate/tiered-storage.md#when-the-bucket-fails
       - alert: FlotillaMirrorStopped
         expr: sum by (job, mirror) (flotilla_mirror_stopped_partitions) > 0
         labels: {severity: critical}

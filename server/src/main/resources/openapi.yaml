@@ -1160,6 +1160,7 @@ components:
         name: {type: string}
         records: {type: integer, format: int64, description: The number of offsets; it includes those of transaction markers and compacted records.}
         size_bytes: {type: integer, format: int64, description: Of one replica.}
+        remote_size_bytes: {type: integer, format: int64, description: In the object store. Only for a tiered topic.}
         complete: {type: boolean, description: False if a partition is missing because its leader did not respond.}
         partitions: {type: array, items: {$ref: "#/components/schemas/PartitionSize"}}
     PartitionSize:
@@ -1170,6 +1171,7 @@ components:
         start_offset: {type: integer, format: int64}
         end_offset: {type: integer, format: int64, description: The leader's log end offset.}
         size_bytes: {type: integer, format: int64}
+        remote_size_bytes: {type: integer, format: int64}
     TopicConsumers:
       type: object
       required: [groups, complete]

@@ -2,11 +2,11 @@ import { get, isDenial, request, url } from "./api.js";
 import { Alert, badge, button, card, dialog, div, field, fill, h, muted, stat } from "./dom.js";
 import { bytes, count, time, words } from "./format.js";
 import { Table } from "./table.js";
-import { sizeText } from "./topics.js";
+import { sizeText, storedBytes } from "./topics.js";
 
 /** @import {Offsets, Partition, Topic} from "./api.js" */
 /** @typedef {Partition & {tone: import("./dom.js").Tone, state: string, log?: Log}} Row */
-/** @typedef {{partition: number, start_offset: number, end_offset: number, size_bytes?: number}} Log */
+/** @typedef {{partition: number, start_offset: number, end_offset: number, size_bytes?: number, remote_size_bytes?: number}} Log */
 /** @typedef {import("./topics.js").TopicSize & {partitions: Log[]}} Size */
 
 const DENSE_PARTITIONS = 500;
@@ -31,7 +31,7 @@ export function showPartitions(page, name) {
       ["Start offset", ({ log }) => log?.start_offset ?? "–", "number"],
       ["End offset", ({ log }) => log?.end_offset ?? "–", "number"],
       ["Records", ({ log }) => (log ? count(log.end_offset - log.start_offset) : "–"), "number"],
-      ["Size", ({ log }) => (log?.size_bytes === undefined ? "–" : bytes(log.size_bytes)), "number"],
+      ["Size", ({ log }) => storedBytes(log ?? {}), "number"],
       ["Leader epoch", (row) => row.leader_epoch, "number"],
       ["", (row) => button(row.tone === "good" ? "History" : "Why?", () => explain(name, row.index), "link"), "number"],
     ],
@@ -57,10 +57,12 @@ export function showPartitions(page, name) {
     if (!topic) return;
     const bad = rows.filter((row) => row.tone !== "good").length;
     const replicationFactor = rows[0].replicas.length;
+    const remote = size?.remote_size_bytes;
     fill(
       stats,
       stat("Records", sizeText(size, ({ records }) => count(records))),
-      stat("Size", sizeText(size, ({ size_bytes: value }) => (value < 0 ? "–" : bytes(value)))),
+      stat(remote === undefined ? "Size" : "Local size", sizeText(size, ({ size_bytes: value }) => (value < 0 ? "–" : bytes(value)))),
+      ...(remote === undefined ? [] : [stat("Remote size", sizeText(size, () => bytes(remote)))]),
       stat("Partitions", count(rows.length)),
       stat("Unhealthy", count(bad), bad ? "warn" : ""),
       stat("Minimum in sync", `${Math.min(topic.min_insync_replicas, replicationFactor)} of ${replicationFactor}`),

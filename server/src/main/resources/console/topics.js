@@ -4,13 +4,19 @@ import { bytes, count } from "./format.js";
 import { Table } from "./table.js";
 
 /** @import {ListedTopic} from "./api.js" */
-/** @typedef {{name: string, records: number, size_bytes: number, complete: boolean}} TopicSize */
+/** @typedef {{name: string, records: number, size_bytes: number, remote_size_bytes?: number, complete: boolean}} TopicSize */
 
 /** Every broker lists all its logs for this. */
 const SIZES_POLL_MS = 10_000;
 
 /** @param {TopicSize | undefined} size @param {(size: TopicSize) => string} format */
 export const sizeText = (size, format) => (size ? `${size.complete ? "" : "≥ "}${format(size)}` : "–");
+
+/** @param {{size_bytes?: number, remote_size_bytes?: number}} size */
+export function storedBytes({ size_bytes: local, remote_size_bytes: remote }) {
+  if (local === undefined) return "–";
+  return remote === undefined ? bytes(local) : `${bytes(local)} local, ${bytes(remote)} remote`;
+}
 
 /** Lists the topics, unhealthy ones first and internal ones last. @param {import("./page.js").Page} page */
 export function showTopics(page) {
@@ -24,7 +30,7 @@ export function showTopics(page) {
       ["Name", (topic) => link("topics", topic.name)],
       ["Health", health],
       ["Records", (topic) => sizeText(topic.size, (size) => count(size.records)), "number"],
-      ["Size", (topic) => sizeText(topic.size, (size) => bytes(size.size_bytes)), "number"],
+      ["Size", (topic) => sizeText(topic.size, storedBytes), "number"],
       ["Partitions", (topic) => count(topic.partition_count), "number"],
       ["Replication factor", (topic) => topic.replication_factor, "number"],
     ],

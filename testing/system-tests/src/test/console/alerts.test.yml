@@ -197,3 +197,27 @@ tests:
               summary: Mirror old cannot copy 2 topics or groups
               runbook: docs/operate/mirrors.md#lag
       - {eval_time: 15m, alertname: FlotillaMirrorIncomplete, exp_alerts: []}
+  - name: a bucket that is down for 20 minutes
+    interval: 1m
+    input_series:
+      - {series: 'flotilla_remote_upload_lag_seconds{instance="a"}', values: 0+60x20 0x2}
+      - {series: 'flotilla_backup_checkpoint_age_seconds{instance="a"}', values: 0+60x20 30x2}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: FlotillaRemoteUploadLag, exp_alerts: []}
+      - eval_time: 11m
+        alertname: FlotillaRemoteUploadLag
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: a has records that have waited over 10 minutes for their upload
+              runbook: docs/operate/tiered-storage.md#when-the-bucket-fails
+      - {eval_time: 22m, alertname: FlotillaRemoteUploadLag, exp_alerts: []}
+      - {eval_time: 15m, alertname: FlotillaCheckpointOld, exp_alerts: []}
+      - eval_time: 16m
+        alertname: FlotillaCheckpointOld
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: The newest checkpoint is over 15 minutes old
+              runbook: docs/operate/tiered-storage.md#when-the-bucket-fails
+      - {eval_time: 22m, alertname: FlotillaCheckpointOld, exp_alerts: []}

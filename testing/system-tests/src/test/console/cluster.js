@@ -67,6 +67,11 @@ export class Cluster {
     return this.script("start-cluster.sh", "--dir", this.dir, "--base-port", String(this.port), "--timeout", "180", ...args);
   }
 
+  /** Creates a directory, and returns the options that make it the cluster's remote storage. */
+  bucketOptions() {
+    return ["--set", `remote.storage.uri=file://${mkdtempSync(join(this.dir, "bucket-"))}`];
+  }
+
   /** @param {string[]} args */
   kill(...args) {
     return this.script("stop-cluster.sh", "--dir", this.dir, "--kill", ...args);

@@ -46,7 +46,7 @@ const nodesAlertedAsDown = async () =>
     .map(({ labels }) => labels.instance);
 
 before(async () => {
-  await cluster.start();
+  await cluster.start(...cluster.bucketOptions(), "--set", "remote.log.manager.task.interval.ms=1000");
   const config = read("monitoring/prometheus.yml")
     .replaceAll("15s", "2s")
     .replace(/targets: .*/, `targets: ${JSON.stringify([1, 2, 3].map((node) => cluster.http(node)))}`);
@@ -61,6 +61,7 @@ before(async () => {
   await cluster.api("topics", { name: "orders", partitions: 3 });
   await eventually(() => cluster.api("groups/billing/offsets", { topic: "orders", offsets: { 0: 0, 1: 0, 2: 0 } }));
   await eventually(() => cluster.api("groups/workers/receive", { topics: ["orders"] }));
+  await eventually(() => cluster.api("topics", { name: "tiered", partitions: 1, configs: { "remote.storage.enable": "true" } }));
   cluster.client("verifiable-producer", "--topic=orders", "--throughput=20");
 });
 
@@ -154,7 +155,7 @@ test("every alert reads a metric that exists, and names a section of the docs", 
   }
 });
 
-test("the alerts for transactions, queues, keys and mirrors fire, and end with their cause", () => {
+test("the alerts for transactions, queues, keys, mirrors and the bucket fire, and end with their cause", () => {
   execFileSync("promtool", ["test", "rules", join(import.meta.dirname, "alerts.test.yml")]);
 });
 

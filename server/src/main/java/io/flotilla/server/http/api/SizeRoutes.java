@@ -62,9 +62,10 @@ final class SizeRoutes {
                             for (LogDirReplica log : leaders(topic, logs)) {
                                 json.writeStartObject();
                                 json.writeNumberField("partition", log.getPartition());
-                                json.writeNumberField("start_offset", log.getLogStartOffset());
+                                json.writeNumberField("start_offset", startOffset(log));
                                 json.writeNumberField("end_offset", log.getLogEndOffset());
                                 json.writeNumberField("size_bytes", log.getSizeBytes());
+                                writeRemoteBytes(json, List.of(log));
                                 json.writeEndObject();
                             }
                             json.writeEndArray();
@@ -83,12 +84,27 @@ final class SizeRoutes {
         json.writeNumberField(
                 "records",
                 leaders.stream()
-                        .mapToLong(log -> log.getLogEndOffset() - log.getLogStartOffset())
+                        .mapToLong(log -> log.getLogEndOffset() - startOffset(log))
                         .sum());
         json.writeNumberField(
                 "size_bytes",
                 leaders.stream().mapToLong(LogDirReplica::getSizeBytes).sum());
+        writeRemoteBytes(json, leaders);
         json.writeBooleanField("complete", leaders.size() == topic.getPartitionsCount());
+    }
+
+    private static long startOffset(LogDirReplica log) {
+        return log.getRemote().getSizeBytes() > 0 ? log.getRemote().getStartOffset() : log.getLogStartOffset();
+    }
+
+    private static void writeRemoteBytes(JsonGenerator json, List<LogDirReplica> logs) throws IOException {
+        if (logs.stream().anyMatch(LogDirReplica::hasRemote)) {
+            json.writeNumberField(
+                    "remote_size_bytes",
+                    logs.stream()
+                            .mapToLong(log -> log.getRemote().getSizeBytes())
+                            .sum());
+        }
     }
 
     static void reassignments(ApiCall call) {
