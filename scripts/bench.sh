@@ -15,6 +15,7 @@
 #        bench.sh distance [ROW...] [--round-trip-ms MS]
 #        bench.sh backlog [--kafka-client] [--nice-consumers] [--backlog-mib N] [--warm-up S] [--base-port PORT]
 #        bench.sh mirror [--records N] [--base-port PORT]
+#        bench.sh remote [produce|read|recovery]... [--history-mib N] [--base-port PORT]
 #        bench.sh queues [PART...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--consumers N] [--prefetch N] [--backlog N] [--flame-graph DIR]
 #        bench.sh queue-latency [--delayed N] [--blocked N] [--nodes N] [--warm-up S] [--duration S]
@@ -47,6 +48,8 @@
 #                     --nice-consumers gives the consumers the lowest CPU priority, as if they ran on other hosts
 #   mirror            copy a zstd backlog (default 8000000 records) from Kafka with a mirror and with MirrorMaker 2,
 #                     compare their rates and total CPU, and time the promotion
+#   remote            tier a history (default 1280 MiB) to SeaweedFS, which micromamba installs; measure the produce CPU,
+#                     cold reads, and how long it takes to replace a broker and to restore the cluster
 #   queues            measure and print the queue table, as "table" does (default FILE: bench/target/queues.jsonl).
 #                     PART is flotilla, flotilla-kafka-client, kafka, rabbitmq or heap (default: all). micromamba
 #                     installs RabbitMQ in bench/target/rabbitmq; without it, RabbitMQ is skipped. Defaults: 3 rounds
@@ -243,6 +246,11 @@ case $1 in
     launcher=(unshare --net sh -c 'ip link set lo up && exec "$@"' sh)
     heap=(-Xms1g -Xmx1g -XX:+AlwaysPreTouch) # this JVM runs the clients
     bench "$@" --delay-script "$FLOTILLA_ROOT/chaos-tests/src/main/resources/delay-packets.py" "${paths[@]}" ;;
+  remote)
+    fetch_seaweedfs || die "could not install SeaweedFS with micromamba"
+    unset AWS_SESSION_TOKEN
+    export AWS_ACCESS_KEY_ID=dummykey AWS_SECRET_ACCESS_KEY=dummysecret AWS_EC2_METADATA_DISABLED=true
+    bench "$@" --weed "$FLOTILLA_ROOT/target/seaweedfs/bin/weed" "${paths[@]}" ;;
   kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
   failover | gateway | machine | mirror | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;

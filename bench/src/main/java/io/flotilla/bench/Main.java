@@ -14,6 +14,7 @@ import io.flotilla.bench.workload.MachineCommand;
 import io.flotilla.bench.workload.MirrorCommand;
 import io.flotilla.bench.workload.QueueLatencyCommand;
 import io.flotilla.bench.workload.QueuesCommand;
+import io.flotilla.bench.workload.RemoteCommand;
 import io.flotilla.bench.workload.RunCommand;
 import io.flotilla.bench.workload.TableCommand;
 import java.io.IOException;
@@ -38,6 +39,7 @@ import picocli.CommandLine.ParameterException;
             DistanceCommand.class,
             BacklogCommand.class,
             MirrorCommand.class,
+            RemoteCommand.class,
             QueuesCommand.class,
             QueueLatencyCommand.class,
             KvBenchCommand.class,
@@ -71,6 +73,7 @@ public final class Main {
                 }
             }
         };
+        commandLine.setCaseInsensitiveEnumValuesAllowed(true);
         commandLine.setOut(new PrintWriter(System.out, true, StandardCharsets.UTF_8));
         commandLine.setExecutionExceptionHandler((failure, command, parsed) -> {
             command.getErr().println("bench " + command.getCommandName() + ": " + failure);

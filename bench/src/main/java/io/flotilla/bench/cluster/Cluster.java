@@ -15,6 +15,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -126,6 +127,35 @@ public final class Cluster implements AutoCloseable {
         Process process = running(node);
         process.destroy();
         process.onExit().join();
+    }
+
+    /** Creates a directory that is deleted with the nodes' data. */
+    public Path createDirectory(String name) throws IOException {
+        return Files.createDirectory(folder.resolve(name));
+    }
+
+    /** Empties a stopped node's log directory, except for the entries with these names. */
+    public void deleteData(int node, Set<String> kept) throws IOException {
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(
+                folder(node).resolve("data"),
+                entry -> !kept.contains(entry.getFileName().toString()))) {
+            for (Path entry : entries) {
+                delete(entry);
+            }
+        }
+    }
+
+    /** Restores a stopped, empty Flotilla node from the latest checkpoint. */
+    public void restore(int node) throws IOException {
+        execute(home.jvm(
+                        "-cp",
+                        Home.jars(home.flotillaLib()),
+                        "io.flotilla.cli.Main",
+                        "backup",
+                        "restore",
+                        "--checkpoint=latest",
+                        "--config=" + folder(node).resolve("server.properties"))
+                .toArray(String[]::new));
     }
 
     /** Suspends a node with SIGSTOP. Its ports and connections stay open. */

@@ -1,5 +1,6 @@
 package io.flotilla.bench.workload;
 
+import io.flotilla.bench.cluster.Bucket;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.FlotillaNodes;
 import io.flotilla.bench.cluster.Home;
@@ -89,6 +90,10 @@ public final class ClusterOptions {
         };
         Ports ports = new Ports(basePort + (system == LoadClients.KAFKA ? PORTS_APART : 0));
         return new Cluster(nodes, home, ports, size, security);
+    }
+
+    Bucket bucket(Path weed) throws IOException {
+        return new Bucket(weed, work.resolve("bucket"), new Ports(basePort + PORTS_APART));
     }
 
     RabbitCluster rabbitCluster(Path installation) {
