@@ -65,6 +65,11 @@ public final class Operator {
         return node;
     }
 
+    /** Returns the report on the latest checkpoint. Throws if an object is missing or corrupt. */
+    public String verifyCheckpoint() throws IOException, InterruptedException {
+        return open("backup.md#checkpoints").runOnHost("backup verify");
+    }
+
     private static boolean preferredReplicasLead(Admin admin) {
         return admin.describeTopics().values().stream()
                 .flatMap(topic -> topic.partitions().stream())

@@ -63,8 +63,8 @@ final class Sessions {
     void prepare() {
         deployment.createTopic(new NewTopic(ledger.topic(), Ledger.PARTITIONS, 3).withConfigs(FREQUENT_COMPACTION));
         deployment.createTopic(new NewTopic(JOBS, 3, 3));
-        deployment.createTopic(new NewTopic(EVENTS, EVENT_PARTITIONS, 3)
-                .withConfigs(Map.of("segment.ms", "5000", "retention.ms", "20000")));
+        deployment.createTopic(
+                Bucket.tiered(new NewTopic(EVENTS, EVENT_PARTITIONS, 3).withConfigs(Map.of("retention.ms", "20000"))));
         try (Producer producer = new Producer(config(Map.of()))) {
             for (int i = 0; i < JOB_COUNT; i++) {
                 producer.send(new ProducerRecord(JOBS, i % 3, null, new byte[100]))
@@ -196,7 +196,8 @@ final class Sessions {
         String topic = "topic-" + number / 2;
         try (Admin admin = new Admin(config(Map.of()))) {
             try (Producer producer = new Producer(config(Map.of()))) {
-                admin.createTopics(List.of(new NewTopic(topic, 2, 3))).forEach(TopicResult::orThrow);
+                admin.createTopics(List.of(Bucket.tiered(new NewTopic(topic, 2, 3))))
+                        .forEach(TopicResult::orThrow);
                 producer.send(ProducerRecord.of(topic, name, name)).join();
                 consume(name, topic);
             } finally {

@@ -33,6 +33,7 @@ final class SoakChecker {
         LEADER_CHANGE,
         GROWTH,
         NO_EXPIRY,
+        ORPHAN,
         VACUOUS,
         RUNBOOK;
 

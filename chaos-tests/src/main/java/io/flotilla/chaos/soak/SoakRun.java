@@ -81,8 +81,10 @@ public final class SoakRun {
                 settings.minutes(),
                 HEAP,
                 settings.leaks().isEmpty() ? "" : "; node 1 leaks " + settings.leaks());
+        Map<String, String> config = new TreeMap<>(NODE_CONFIG);
+        config.putAll(Bucket.NODE_CONFIG);
         try (Deployment deployment =
-                new Deployment(settings.image(), NODE_CONFIG, this::configureJvm, settings.roundTripMs(), clock)) {
+                new Deployment(settings.image(), config, this::configureJvm, settings.roundTripMs(), clock)) {
             try {
                 Operator operator = new Operator(deployment, settings.folder().resolve("commands.log"));
                 deployment.create(3);
@@ -91,6 +93,7 @@ public final class SoakRun {
                 out.printf(
                         "acks        %,d records checked%n",
                         bystanderLedger.acknowledged() + churnLedger.acknowledged());
+                out.printf("bucket      %s%n", Bucket.verify(operator, checker, clock));
                 if (settings.runbooks()) {
                     new Runbooks(deployment, operator)
                             .run(() -> verify(deployment), clock, out)
@@ -121,7 +124,7 @@ public final class SoakRun {
     }
 
     private void soak(Deployment deployment, Operator operator) throws IOException, InterruptedException {
-        deployment.createTopic(new NewTopic(bystanderLedger.topic(), Ledger.PARTITIONS, 3));
+        Bucket.createFirstTopic(deployment, new NewTopic(bystanderLedger.topic(), Ledger.PARTITIONS, 3));
         Sessions sessions = new Sessions(deployment, churnLedger);
         sessions.prepare();
         List<Churn.ClientType> clients = new ArrayList<>(sessions.types());

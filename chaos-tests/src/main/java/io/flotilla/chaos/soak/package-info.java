@@ -15,6 +15,7 @@
  *       ageing, at least a minute. A sample stops its node for a full collection, so no new client starts meanwhile.
  *       {@code --leak} leaks at twice the rate that a run can detect.
  *   <li>{@code no-expiry}: the first segment, group, transactional id or abandoned lease outlived the ageing.
+ *   <li>{@code orphan}: two minutes after the last write, the bucket has an object that nothing names.
  *   <li>{@code vacuous}: a kind of client hardly ran.
  *   <li>{@code runbook}: a command failed, or did not have its effect.
  * </ul>
