@@ -19,6 +19,7 @@ import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.metadata.Cluster;
 import io.flotilla.broker.replication.partition.request.Acks;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.TransactionalBatches;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.delta.MetadataRecord;
@@ -258,6 +259,40 @@ class LeaderQueueTest {
 
         assertThat(settled(purged)).isCompletedWithValueMatching(done -> done.getCount() == 2);
         assertThat(startOffset()).isCompletedWithValue(2L);
+    }
+
+    @Test
+    void remoteRecordIsNeitherLostNorLockedWhileItCannotBeRead() {
+        produce();
+        assertThat(acknowledge(locked(receive()), LockAction.UNDO)).isDone();
+        produce();
+        var history = new RemoteHistory(leader, 1);
+        assertThat(receive().join().errors()).containsValue(TieredLog.LOADING);
+
+        history.open(0);
+        history.download = new CompletableFuture<>();
+        var received = receive();
+        loop.pass(LOCK_MS + 5_000);
+        assertThat(received).isNotDone();
+
+        history.download.complete(null);
+        assertThat(locked(received).records().get(0))
+                .matches(first -> first.offset() == 0 && first.deliveryCount() == 1);
+    }
+
+    @Test
+    void requestDoesNotWaitLongPastItsDeadlineForARemoteScan() {
+        produce();
+        produce();
+        var history = new RemoteHistory(leader, 1);
+        history.open(0);
+        history.download = new CompletableFuture<>();
+        var received = receive();
+        loop.pass(2 * LOCK_MS + 500);
+        assertThat(received).isCompletedWithValueMatching(result -> result.locked() == null);
+
+        history.download.complete(null);
+        assertThat(locked(receive()).records().get(0).offset()).isZero();
     }
 
     private void rejectOne() {

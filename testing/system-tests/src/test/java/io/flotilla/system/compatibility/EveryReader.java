@@ -53,7 +53,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * Reads partition 0 of a topic through every protocol, and through the Java clients of the releases. The cluster needs
- * two brokers and the HTTP API. Owned and closed by one test.
+ * the HTTP API. Owned and closed by one test.
  */
 final class EveryReader implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -68,6 +68,10 @@ final class EveryReader implements AutoCloseable {
     }
 
     EveryReader(LocalCluster<?> cluster) throws Exception {
+        this(cluster, List.of(Release.FIRST, Release.SECOND, Release.THIRD));
+    }
+
+    EveryReader(LocalCluster<?> cluster, List<String> releaseCommits) throws Exception {
         this.cluster = cluster;
         String servers = cluster.layout().bootstrapServers();
         readers.put("the Java client", (topic, fromMs, last) -> JavaClientReader.read(servers, topic, fromMs, last));
@@ -79,7 +83,7 @@ final class EveryReader implements AutoCloseable {
         readers.put("a Read stub", this::read);
         readers.put("a Consume stub", this::consume);
         readers.put("the HTTP API", this::http);
-        for (String commit : List.of(Release.FIRST, Release.SECOND, Release.THIRD)) {
+        for (String commit : releaseCommits) {
             URLClassLoader loader = Release.of(commit).clientLoader();
             releases.add(loader);
             var read = loader.loadClass(JavaClientReader.class.getName())
@@ -342,9 +346,9 @@ final class EveryReader implements AutoCloseable {
         return new StubClient(cluster.layout().client(cluster.leader(topic, 0)));
     }
 
-    /** A broker other than the leader, so that its gateway has to fetch from the leader's internal listener. */
+    /** A broker other than the leader, if any, so that its gateway has to fetch from the leader's internal listener. */
     private int nonLeader(String topic) {
-        return cluster.leader(topic, 0) == 1 ? 2 : 1;
+        return cluster.leader(topic, 0) == 1 && cluster.layout().ids().size() > 1 ? 2 : 1;
     }
 
     private static String text(RecordBatch batch, Record record) {
