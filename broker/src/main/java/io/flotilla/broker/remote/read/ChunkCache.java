@@ -171,6 +171,10 @@ final class ChunkCache {
             }
             if (!missing.isEmpty()) {
                 download(missing);
+                RemoteOffset nextObject = chunks.get(chunks.size() - 1).end();
+                if (nextObject.offset() < limit) {
+                    var unusedFooter = footers.chunksFrom(nextObject);
+                }
             }
             if (entryAt(at) != null) {
                 readAhead(at, limit, weight);

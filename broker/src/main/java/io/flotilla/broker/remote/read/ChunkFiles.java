@@ -26,19 +26,24 @@ final class ChunkFiles {
     private @Nullable Disk disk;
     private long nextNumber;
     private boolean closed;
+
+    /** A write has failed, so the cache may have to move to another log directory. */
+    private volatile boolean failed;
+
     private volatile long freeBytes = Long.MAX_VALUE / 2;
 
     ChunkFiles(RemotePorts ports) {
         this.ports = ports;
     }
 
-    /** Deletes what an earlier process left, when it is first called. */
+    /** Deletes what an earlier process left in a directory before its first use. */
     synchronized Disk open() {
         if (closed) {
             throw new DiskException(DiskException.Kind.CLOSED, "the broker is shutting down");
         }
-        if (disk == null) {
-            Disk found = ports.cache().get();
+        Disk found = disk == null || failed ? ports.cache().get() : disk;
+        failed = false;
+        if (disk == null || !disk.name().equals(found.name())) {
             for (String name : found.list("")) {
                 if (found.isDirectory(name)) {
                     found.list(name).forEach(file -> found.delete(name + "/" + file));
@@ -69,6 +74,9 @@ final class ChunkFiles {
             freeBytes = open().freeBytes();
             return file;
         } catch (IOException | RuntimeException e) {
+            if (e instanceof DiskException) {
+                failed = true;
+            }
             delete(file);
             throw e;
         }

@@ -34,6 +34,8 @@ public final class RemoteReads implements RemoteReader {
     /** How long a failure is repeated without asking the store. A fetch that does not wait learns of it this way. */
     static final int BACKOFF_MS = 1_000;
 
+    private static final int REQUESTS_MAX = 8_192;
+
     private final Ports ports;
     private final ControlLoop loop;
     private final ChunkFiles files;
@@ -88,6 +90,10 @@ public final class RemoteReads implements RemoteReader {
             return CompletableFuture.completedFuture(cached);
         }
         var request = new CompletableFuture<LogView>();
+        if (requests.size() >= REQUESTS_MAX) {
+            fail(at, request, REQUESTS_MAX + " reads are waiting; retry later", 0);
+            return request;
+        }
         CompletableFuture<LogView> earlier = requests.putIfAbsent(at, request);
         if (earlier != null) {
             return earlier;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 class RemoteReadsTest {
     private final SimulatedLoop loop = new SimulatedLoop();
-    private final SimulatedDisk disk = new SimulatedDisk("cache");
+    private SimulatedDisk disk = new SimulatedDisk("cache");
     private final FakeBucket bucket = new FakeBucket(loop);
     private RemoteReads reads = open(1 << 30, 0);
     private int roundTrips;
@@ -43,7 +43,7 @@ class RemoteReadsTest {
                         .mapToLong(bytes -> bytes.length)
                         .sum());
         assertThat(bucket.requests).isLessThan(640 / 3);
-        assertThat(roundTrips).isLessThanOrEqualTo(24);
+        assertThat(roundTrips).as("a plain download takes 10").isLessThanOrEqualTo(14);
     }
 
     @Test
@@ -199,6 +199,18 @@ class RemoteReadsTest {
         disk.limitFreeBytes(1 << 20);
         loop.pass(RemoteReads.BACKOFF_MS);
         read(8);
+    }
+
+    @Test
+    void cacheLeavesAFailedDirectory() {
+        addObjects(1, 8, 10);
+        read(0);
+        disk.failWrites(true);
+        assertThat(failure(4).retryAfterMs()).isZero();
+
+        disk = new SimulatedDisk("other");
+        read(8);
+        assertThat(disk.list("")).hasSize(1);
     }
 
     @Test
