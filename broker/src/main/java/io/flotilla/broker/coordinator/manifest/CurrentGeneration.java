@@ -105,7 +105,8 @@ public final class CurrentGeneration implements Supplier<Optional<ObjectKeys>> {
                         e.kind(),
                         ports.store().uri(keys.marker())
                                 + " is missing, so this broker uploads and deletes nothing; remote.storage.uri must"
-                                + " name the same bucket or shared directory on every broker",
+                                + " name the same bucket or shared directory on every broker. If the store was"
+                                + " replaced, copy its objects; if they are lost, create this one with any content",
                         e);
             }
             throw new CompletionException(StatusErrors.unwrap(failure));
