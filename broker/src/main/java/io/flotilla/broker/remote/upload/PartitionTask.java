@@ -199,17 +199,7 @@ final class PartitionTask {
                         .addAllEpochs(epochsOf(summary, knownEpochs))
                         .build(),
                 manager.reader);
-        long localStart = leader.log().view().logStart();
-        if (tiered.hasObjects() && localStart > tiered.endOffset()) {
-            LOG.warn(
-                    "Deleting the remote records of partition {}: they end at offset {}, and its log starts at {}",
-                    leader.id(),
-                    tiered.endOffset(),
-                    localStart);
-            trimOffset = Math.max(trimOffset, localStart);
-        } else {
-            leader.onManifest(tiered);
-        }
+        leader.onManifest(tiered);
     }
 
     /** Any response may be the first to include the last commit. */
@@ -316,6 +306,12 @@ final class PartitionTask {
             return;
         }
         long from = nextOffset(log);
+        if (tiered.hasObjects() && from > tiered.endOffset()) { // the manifest or the log has lost records
+            onUploadFailed(new IllegalStateException("its remote records end at offset " + tiered.endOffset()
+                    + ", and its log starts at " + from + "; copy the history if you need it, and run flotilla"
+                    + " delete-records up to offset " + from));
+            return;
+        }
         long to = uploadEnd(log, from);
         long nonce = manager.uuids.get().getLeastSignificantBits();
         var writer = new RemoteObjectWriter(leader.config().topic(), leader.id());

@@ -27,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -333,7 +334,7 @@ class TieredLeaderTest {
     }
 
     @Test
-    void aLogThatStartsAfterTheManifestsEndLeavesNoGap() {
+    void aLogThatStartsAfterTheManifestsEndKeepsItsHistoryUntilThatIsDeleted() {
         produce(leader, 20);
         tier(NO_LOCAL);
         PartitionFixture next = leaderIn(7);
@@ -342,8 +343,33 @@ class TieredLeaderTest {
 
         remote.configure(next.leadsWith(8, 0, 1, 1), TIERED, NO_LOCAL);
 
+        remote.intervals(3);
+        assertThat(manifest.start).isZero();
+        assertThat(manifest.objects).hasSize(remote.puts);
+        assertThat(next.log().logStart()).isEqualTo(60);
+        assertThat(stats().lagNanos()).isPositive();
+
+        next.deletesBelow(60, 1_000);
+        remote.intervals(1);
         assertThat(manifest.start).isEqualTo(60);
         assertThat(manifest.end).isEqualTo(100);
+    }
+
+    @Test
+    void theLogFollowsATrimOnlyAfterACheckpointsMarks() {
+        produce(leader, 5);
+        tier("local.retention.bytes=-1");
+        leader.deletesBelow(8, 1_000);
+        var hold = new CompletableFuture<Boolean>();
+        leader.log().holdRetention(hold);
+        remote.settle();
+        assertThat(manifest.start).isEqualTo(8);
+        assertThat(leader.log().logStart()).isZero();
+
+        hold.complete(true);
+        remote.settle();
+
+        assertThat(leader.log().logStart()).isEqualTo(8);
     }
 
     @Test

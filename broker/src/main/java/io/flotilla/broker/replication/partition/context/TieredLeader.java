@@ -25,6 +25,7 @@ public final class TieredLeader {
     private volatile TieringConfig config;
     private volatile long requestedStart;
     private volatile boolean ended;
+    private boolean awaitsHold;
 
     /** 0 unless the task waits for records. */
     private volatile int awaitedBytes;
@@ -147,7 +148,16 @@ public final class TieredLeader {
             notifyTask();
         }
         long start = Math.min(context.tiered().manifest().getStartOffset(), role.highWatermark());
-        if (start > log().logStart() && log().corruption() == null) {
+        if (start <= log().logStart() || log().corruption() != null || awaitsHold) {
+            return;
+        }
+        if (log().isRetentionHeld()) { // the checkpoint's manifest may lack the trim, and end before this offset
+            awaitsHold = true;
+            log().afterRetentionHold(() -> context.execute(() -> {
+                awaitsHold = false;
+                context.markDirty();
+            }));
+        } else {
             context.advanceLogStart(start, "they are below the manifest's start offset");
         }
     }
