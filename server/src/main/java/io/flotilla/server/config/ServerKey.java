@@ -731,7 +731,7 @@ public enum ServerKey {
             "backup.interval.ms",
             "60000",
             ValueCheck.between(0, Integer.MAX_VALUE),
-            "the time between checkpoints in remote.storage.uri; 0 takes none"),
+            "the time between checkpoints in remote.storage.uri; 0 on all brokers takes none, and lets all expire"),
     BACKUP_RETENTION_MS(
             "backup.retention.ms",
             "86400000",

@@ -110,7 +110,9 @@ public final class CheckpointHandler implements MetadataListener {
                 : 1;
         if (order < 0 || (order == 0 && request.getPhaseValue() < last.getPhaseValue())) {
             throw CheckpointRound.failure("a later round or phase has started");
-        } else if (order > 0 || request.getPhase() != last.getPhase()) {
+        } else if (order > 0
+                || request.getPhase() != last.getPhase()
+                || !request.getRetained().equals(last.getRetained())) {
             if (order > 0) {
                 abandon();
             }
@@ -141,6 +143,14 @@ public final class CheckpointHandler implements MetadataListener {
             case CHECKPOINT_PHASE_UPLOAD -> round().upload();
             case CHECKPOINT_PHASE_ABANDON -> {
                 abandon();
+                long intervalMs = ports.remote().settings().backupIntervalMs();
+                // Only a leader with backups off needs an unprepared round to succeed.
+                if (intervalMs > 0
+                        && request.getRetained().getNewest()
+                                != last.getRetained().getNewest()) {
+                    throw CheckpointRound.failure(
+                            "it has backup.interval.ms=" + intervalMs + "; give all brokers the same value");
+                }
                 yield retain(request, image);
             }
             default -> throw CheckpointRound.failure("phase " + request.getPhaseValue() + " is unknown");

@@ -37,6 +37,11 @@ final class CheckpointHistory {
     private @Nullable CheckpointKey confirmed;
     private boolean loaded;
 
+    /** The last checkpoint found to lack an object, and the last one that the rounds have stopped building on. */
+    private long damaged;
+
+    private long discarded;
+
     CheckpointHistory(CheckpointPorts ports, ObjectKeys keys, int epoch) {
         this.checkpoints = new Checkpoints(ports.remote().store(), keys);
         this.ports = ports;
@@ -72,7 +77,12 @@ final class CheckpointHistory {
         return ports.confirmLeadership().get().thenRunAsync(this::requireCurrent, loop);
     }
 
+    /** Begins a round. */
     CompletableFuture<?> load() {
+        if (newest != null && damaged > discarded) {
+            discarded = newest.getNumber();
+            newest = null;
+        }
         return loaded
                 ? CompletableFuture.completedFuture(true)
                 : confirm()
@@ -166,6 +176,7 @@ final class CheckpointHistory {
     /** Empty until this leader may delete. */
     Optional<CheckpointSweep> sweep() {
         return Optional.ofNullable(confirmed)
-                .map(key -> new CheckpointSweep(ports, checkpoints, key.number(), retained));
+                .map(key -> new CheckpointSweep(
+                        ports, checkpoints, key.number(), retained, number -> loop.execute(() -> damaged = number)));
     }
 }

@@ -89,6 +89,8 @@ final class CheckpointRound {
     /** The round of a cluster with backups off: tells every manifest shard which checkpoints are left. */
     CompletableFuture<?> expire() {
         return history.load()
+                // Fails if a broker has backups on.
+                .thenComposeAsync(done -> step(CheckpointPhase.CHECKPOINT_PHASE_ABANDON), loop)
                 .thenComposeAsync(done -> history.expire(checkpoint.getNumber()), loop)
                 .thenComposeAsync(done -> step(CheckpointPhase.CHECKPOINT_PHASE_ABANDON), loop)
                 .thenRunAsync(this::requireSameParticipants, loop);

@@ -6,26 +6,43 @@ import io.flotilla.broker.remote.catalog.Checkpoints;
 import io.flotilla.broker.remote.save.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
+import io.flotilla.broker.remote.store.ObjectStoreException;
+import io.flotilla.broker.remote.store.RemoteSettings;
+import io.flotilla.model.wire.StatusErrors;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the checkpoints that are not retained, and the backup objects that no retained one names. It is safe beside
  * later rounds, also those of another leader: a round names only what its predecessor names, and newer objects.
  *
  * @param confirmed the round that decided what is retained
+ * @param onDamaged gets the number of the newest checkpoint, if its successors would inherit a lost object
  */
-record CheckpointSweep(CheckpointPorts ports, Checkpoints checkpoints, long confirmed, List<CheckpointKey> retained) {
+record CheckpointSweep(
+        CheckpointPorts ports,
+        Checkpoints checkpoints,
+        long confirmed,
+        List<CheckpointKey> retained,
+        LongConsumer onDamaged) {
+    private static final Logger LOG = LoggerFactory.getLogger(CheckpointSweep.class);
     private static final int DELETES_IN_FLIGHT = 4;
+
+    /** A cluster counts as running for this many backup intervals after its last checkpoint. */
+    private static final int RUNNING_INTERVALS = 5;
 
     CompletableFuture<?> run() {
         Set<CheckpointKey> kept = new HashSet<>(retained);
-        CompletableFuture<?> chain = checkpoints
-                .objects()
+        CompletableFuture<?> chain = checkNewest()
+                .thenCompose(done -> checkpoints.objects())
                 .thenCompose(objects -> delete(
                         objects,
                         DELETES_IN_FLIGHT,
@@ -40,28 +57,69 @@ record CheckpointSweep(CheckpointPorts ports, Checkpoints checkpoints, long conf
         return chain.thenCompose(done -> namedByOldest()).thenCompose(named -> deleteUnnamed(named, ""));
     }
 
+    private CompletableFuture<?> checkNewest() {
+        if (retained.isEmpty()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        CheckpointKey newest = retained.get(retained.size() - 1);
+        return namedBy(newest).thenCompose(named -> requireListed(named, "")).exceptionally(failure -> {
+            if (StatusErrors.unwrap(failure) instanceof ObjectStoreException e
+                    && e.kind() != ObjectStoreException.Kind.UNAVAILABLE) {
+                LOG.warn(
+                        "Checkpoint {} is damaged, so the next uploads all logs again: {}",
+                        newest.number(),
+                        e.getMessage());
+                onDamaged.accept(newest.number());
+            }
+            return false;
+        });
+    }
+
+    private CompletableFuture<Boolean> requireListed(Set<String> names, String after) {
+        String folder = checkpoints.keys().backup();
+        return checkpoints.store().list(folder, after).thenCompose(page -> {
+            if (page.isEmpty()) {
+                String uri = checkpoints.store().uri(folder + Collections.min(names));
+                throw new ObjectStoreException(ObjectStoreException.Kind.NOT_FOUND, uri + " does not exist", null);
+            }
+            page.forEach(object -> names.remove(object.key().substring(folder.length())));
+            return names.isEmpty()
+                    ? CompletableFuture.completedFuture(true)
+                    : requireListed(names, page.get(page.size() - 1).key());
+        });
+    }
+
     /** Oldest first, because each key invalidates earlier ones. With backups off, they must have expired. */
     private CompletableFuture<?> deleteAdopted(Checkpoints adopted) {
-        long expiredMs = ports.clock().expiryMs() - ports.remote().settings().backupRetentionMs();
+        RemoteSettings settings = ports.remote().settings();
+        long expiredMs = retained.isEmpty()
+                ? ports.clock().expiryMs() - settings.backupRetentionMs()
+                : ports.clock().wallMs() - RUNNING_INTERVALS * settings.backupIntervalMs();
         return adopted.objects().thenCompose(objects -> {
-            boolean due = !retained.isEmpty()
-                    || objects.stream()
-                            .flatMap(object -> CheckpointKey.parse(object.key()).stream())
-                            .allMatch(key -> key.timeMs() < expiredMs);
+            boolean due = objects.stream()
+                    .flatMap(object -> CheckpointKey.parse(object.key()).stream())
+                    .allMatch(key -> key.timeMs() < expiredMs);
+            if (!due) {
+                LOG.warn(
+                        "Keeping adopted generation {} for now: it has a recent checkpoint. If its cluster still runs,"
+                                + " stop this one",
+                        adopted.keys().generation());
+            }
             return delete(objects, 1, key -> due);
         });
     }
 
     private CompletableFuture<Set<String>> namedByOldest() {
+        return retained.isEmpty() ? CompletableFuture.completedFuture(Set.of()) : namedBy(retained.get(0));
+    }
+
+    private CompletableFuture<Set<String>> namedBy(CheckpointKey key) {
         Set<String> named = new HashSet<>();
-        if (retained.isEmpty()) {
-            return CompletableFuture.completedFuture(named);
-        }
-        return checkpoints.read(retained.get(0)).thenCompose(oldest -> {
-            named.add(oldest.getMetadata().getName());
-            oldest.getIndexesList().forEach(index -> named.add(index.getName()));
+        return checkpoints.read(key).thenCompose(checkpoint -> {
+            named.add(checkpoint.getMetadata().getName());
+            checkpoint.getIndexesList().forEach(index -> named.add(index.getName()));
             return new SavedLogs(checkpoints.store(), checkpoints.keys())
-                    .forEach(oldest, log -> SavedLogs.ranges(log).forEach(range -> named.add(range.getName())))
+                    .forEach(checkpoint, log -> SavedLogs.ranges(log).forEach(range -> named.add(range.getName())))
                     .thenApply(done -> named);
         });
     }

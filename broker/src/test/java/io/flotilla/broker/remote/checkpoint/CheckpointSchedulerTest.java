@@ -57,6 +57,7 @@ class CheckpointSchedulerTest implements Clock {
             .withRemote(new RemoteGenerations("1-a", List.of("0-inherited"), List.of("0-adopted")));
     private CompletableFuture<?> leadership = CompletableFuture.completedFuture(true);
     private Runnable onControllerQuery = () -> {};
+    private CheckpointHandler second;
     private boolean marksTimeOut;
     private boolean expiryPaused;
     private int marked;
@@ -214,7 +215,7 @@ class CheckpointSchedulerTest implements Clock {
         loop.pass(MINUTE);
 
         assertThat(store.objects).isEmpty();
-        assertThat(requests).hasSize(1);
+        assertThat(requests).as("one before the expiry, and one after it").hasSize(2);
     }
 
     @Test
@@ -231,6 +232,49 @@ class CheckpointSchedulerTest implements Clock {
         loop.pass(MINUTE);
 
         assertThat(store.objects).containsKey(inherited).doesNotContainKey(adopted);
+    }
+
+    @Test
+    void adoptedCheckpointsStayWhileTheirClusterTakesMore() {
+        var original = new ObjectKeys("c1", "0-adopted");
+        start(MINUTE);
+        for (int number = 1; number <= 10; number++) {
+            store.objects.put(new CheckpointKey(number, wallMs(), number - 1, 1).in(original), new byte[1]);
+            loop.pass(MINUTE);
+        }
+        assertThat(objects(original.checkpoints())).hasSize(10);
+
+        loop.pass(5 * MINUTE);
+
+        assertThat(objects(original.checkpoints())).isEmpty();
+    }
+
+    @Test
+    void leaderWithBackupsOffExpiresNothingWhileAnotherBrokerHasThemOn() {
+        start(MINUTE).stop();
+        elect(REMOTE, 1, 1);
+        second = new CheckpointHandler(ports(2, MINUTE), loop, null, null, null);
+        start(0);
+
+        var log = CapturedLog.during(CheckpointScheduler.class, () -> loop.pass(2 * RETENTION_MS));
+
+        assertThat(listed()).hasSize(1).allSatisfy(this::metadata);
+        assertThat(log).anyMatch(line -> line.startsWith("[WARN]") && line.contains("backup.interval.ms=60000"));
+    }
+
+    @Test
+    void missingObjectMakesOneCheckpointUploadEverythingAgain() {
+        start(MINUTE);
+        store.objects.remove(objects(KEYS.backup()).get(0).key());
+        marksTimeOut = true;
+        loop.pass(MINUTE + 10_000);
+        assertThat(requests.get(requests.size() - 1).hasPrevious()).isFalse();
+
+        marksTimeOut = false;
+        loop.pass(MINUTE + 10_000);
+
+        assertThat(listed().subList(1, 3)).allSatisfy(this::metadata);
+        assertThat(objects(KEYS.backup())).hasSize(1);
     }
 
     @Test
@@ -276,9 +320,16 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     private CheckpointScheduler start(long intervalMs) {
+        var scheduler = new CheckpointScheduler(ports(1, intervalMs));
+        scheduler.start();
+        loop.pass(0);
+        return scheduler;
+    }
+
+    private CheckpointPorts ports(int broker, long intervalMs) {
         var settings = new RemoteSettings(1 << 20, 1_000, 1_000, 1 << 20, intervalMs, RETENTION_MS);
-        var scheduler = new CheckpointScheduler(new CheckpointPorts(
-                1,
+        return new CheckpointPorts(
+                broker,
                 new RemotePorts(store, settings, loop, loop, () -> null),
                 this,
                 () -> image,
@@ -289,10 +340,7 @@ class CheckpointSchedulerTest implements Clock {
                 },
                 () -> Optional.of(KEYS),
                 () -> leadership,
-                this::respond));
-        scheduler.start();
-        loop.pass(0);
-        return scheduler;
+                this::respond);
     }
 
     /** Broker 1 reports all partitions. */
@@ -306,6 +354,8 @@ class CheckpointSchedulerTest implements Clock {
             }
             Optional.ofNullable(onceDuring.remove(request.getPhase())).ifPresent(Runnable::run);
             response.setPartitions(marked);
+        } else if (broker == 2 && second != null) {
+            return second.handle(request);
         } else if (marksTimeOut && request.getPhase() == CHECKPOINT_PHASE_MARK_STATE) {
             var silent = new CompletableFuture<CheckpointStepResponse>();
             loop.after(timeoutMs * 1_000_000, () -> silent.completeExceptionally(CheckpointRound.failure("timed out")));
