@@ -60,13 +60,14 @@ public final class BrokerContext {
     final CoordinatorHost coordinators;
 
     /** Replaced before the broker starts, if it has an object store. Otherwise tiered leaders delete nothing. */
-    volatile Consumer<TieredLeader> tiering = leader -> {};
+    volatile Consumer<TieredLeader> tiering;
 
     public BrokerContext(NodeConfig config, BrokerPorts ports, NodeSecurity security) {
         this.security = security;
         this.config = config;
         this.ports = ports;
         this.clock = new BrokerClock(ports.clock(), config.clock());
+        this.tiering = RemoteEngine.withoutStore(clock);
         this.traffic = new BrokerTraffic(clock);
         this.budget = new MemoryBudget(
                 config.network().effectiveMemoryBytes(), config.network().stallMs(), clock);

@@ -9,9 +9,12 @@ import io.flotilla.broker.remote.read.RemoteReads;
 import io.flotilla.broker.remote.save.LogSaver;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.upload.RemoteLogManager;
+import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.request.api.InternalTopicCreator;
+import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.ManifestRequest;
 import io.flotilla.proto.internal.v1.ManifestServiceGrpc;
@@ -23,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -72,6 +76,15 @@ final class RemoteEngine {
 
         saver = newSaver();
         wireBackup(new CheckpointEngine(base, hosted, generation, saver, transactions));
+    }
+
+    /** Replaces the uploads on a broker that has no object store. */
+    static Consumer<TieredLeader> withoutStore(Clock clock) {
+        var warning = new ThrottledWarning(RemoteEngine.class, clock);
+        return leader -> warning.warn(
+                "Partition " + leader.config().topic() + "-" + leader.id().partition()
+                        + " is tiered, but this broker has no remote.storage.uri, so it cannot read the history"
+                        + " or delete records; set it on every broker");
     }
 
     private static CurrentGeneration generation(BrokerContext base, RemotePorts ports, InternalTopicCreator topic) {

@@ -72,6 +72,21 @@ class TieredReplicaTest {
         }
     }
 
+    @Test
+    @Timeout(300)
+    void aLeaderWithoutTheStoreTakesWritesAndNamesTheMissingKey(@TempDir Path bucket) {
+        try (var cluster = RemoteFixture.cluster(1, bucket, Map.of()).start()) {
+            RemoteFixture.createTieredTopic(cluster, "orders", 1, 1, Map.of());
+            cluster.stop(1);
+            cluster.put(1, InProcessCluster.newNode(cluster.layout().properties(1, cluster.home(1), false)));
+            cluster.start();
+
+            produceSegments(cluster, 1);
+
+            await("it warns", () -> cluster.log().stream().anyMatch(line -> line.contains("orders-0 is tiered, but")));
+        }
+    }
+
     private static void produceSegments(InProcessCluster cluster, int count) {
         try (var producer = new Producer(cluster.config(Map.of("compression.type", "none")))) {
             for (int i = 0; i < count; i++) {
