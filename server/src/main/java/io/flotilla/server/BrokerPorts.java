@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -138,12 +139,18 @@ public record BrokerPorts(
                 config.settings(),
                 new ScheduledControlLoop(threads.single("remote-control")),
                 threads.onDemand("remote-io", REMOTE_IO_THREADS),
-                () -> cacheDisk(logDirs));
+                cacheDisks(logDirs));
     }
 
-    private static Disk cacheDisk(List<Path> logDirs) {
-        Path usable = logDirs.stream().filter(Files::isWritable).findFirst().orElse(logDirs.get(0));
-        return FileDisk.at(usable.resolve(RemotePorts.CACHE_FOLDER));
+    /** Each call takes the next directory, because a failed disk can still appear writable. */
+    static Supplier<Disk> cacheDisks(List<Path> logDirs) {
+        var calls = new AtomicInteger();
+        return () -> {
+            List<Path> writable = logDirs.stream().filter(Files::isWritable).toList();
+            List<Path> usable = writable.isEmpty() ? logDirs : writable;
+            Path next = usable.get(Math.floorMod(calls.getAndIncrement(), usable.size()));
+            return FileDisk.at(next.resolve(RemotePorts.CACHE_FOLDER));
+        };
     }
 
     private static List<ControlLoop> publishLoops(NodeThreads threads, ThreadsConfig sizes) {
