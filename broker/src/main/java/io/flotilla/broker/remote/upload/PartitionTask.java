@@ -266,9 +266,10 @@ final class PartitionTask {
     }
 
     private boolean isUploadDue(CommittedLog log) {
+        boolean awaited = nextOffset(log) < awaitedOffset && !tiered.manifest().getFullObjectsOnly();
         return !leader.config().copyDisabled()
                 && nextOffset(log) < log.lastStableOffset()
-                && (nextOffset(log) < awaitedOffset || pendingBytes(log, log.lastStableOffset()) >= objectBytes());
+                && (awaited || pendingBytes(log, log.lastStableOffset()) >= objectBytes());
     }
 
     private long nextOffset(CommittedLog log) {
@@ -285,8 +286,11 @@ final class PartitionTask {
                 LogConfig.segmentBytesMax(leader.log().shareRetention().bytesMax()));
     }
 
-    /** Objects expire whole, so the segments of one must have ended within segment.ms. */
+    /** Objects expire whole, so the segments of one must have ended within segment.ms, unless it must be full. */
     private long uploadEnd(CommittedLog log, long from) {
+        if (tiered.manifest().getFullObjectsOnly()) {
+            return log.lastStableOffset();
+        }
         long firstMs = -1;
         for (SegmentExtent segment : log.view().extents()) {
             if (segment.baseOffset() <= from) {

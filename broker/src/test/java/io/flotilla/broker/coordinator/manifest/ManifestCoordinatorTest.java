@@ -91,6 +91,19 @@ class ManifestCoordinatorTest {
     }
 
     @Test
+    void aShardThatIsHalfFullAsksOnlyManifestsOfManySmallObjectsForFullOnes() {
+        int half = ManifestFixture.OBJECTS_MAX / 2;
+        for (long offset = 0; offset <= half; offset++) {
+            assertThat(shard.commit(shard.upload(offset, offset + 1)).getFullObjectsOnly())
+                    .isEqualTo(offset == half);
+        }
+
+        shard.id = shard.id.toBuilder().setPartition(1).build();
+        shard.open(1);
+        assertThat(shard.commit(shard.upload(0, 1)).getFullObjectsOnly()).isFalse();
+    }
+
+    @Test
     void anObjectOfARetiredGenerationCannotBeCommitted() {
         RemoteObject late = shard.upload(0, 10);
         shard.setGenerations("0-b", List.of(ManifestFixture.FIRST), List.of());

@@ -79,6 +79,21 @@ class TieredLeaderTest {
     }
 
     @Test
+    void localRetentionWaitsForAFullObjectIfTheManifestsShardIsShortOfMemory() {
+        manifest.fullObjectsOnly = true;
+        produce(leader, 9);
+        tier(NO_LOCAL);
+        remote.intervals(3);
+        assertThat(remote.puts).isZero();
+        assertThat(leader.log().logStart()).isZero();
+
+        produce(leader, 9);
+        remote.intervals(3);
+        assertThat(manifest.objects).hasSize(1);
+        assertThat(leader.log().logStart()).isPositive();
+    }
+
+    @Test
     void stopsAtAnOpenTransactionAndListsItsAbortInEveryObjectThatItOverlaps() {
         produce(leader, 5);
         ByteBuffer open = batch(1).producer(7, 0, 0).build();

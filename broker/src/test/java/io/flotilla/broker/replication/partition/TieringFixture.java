@@ -60,6 +60,7 @@ final class TieringFixture implements ObjectStore, ManifestClient {
         final List<RemoteObject> objects = new ArrayList<>();
         long start;
         long end;
+        boolean fullObjectsOnly;
         private int epoch;
 
         private ManifestResponse apply(ManifestRequest request) {
@@ -82,6 +83,7 @@ final class TieringFixture implements ObjectStore, ManifestClient {
             var summary = ManifestSummary.newBuilder()
                     .setStartOffset(start)
                     .setEndOffset(end)
+                    .setFullObjectsOnly(fullObjectsOnly)
                     .setObjects(objects.size())
                     .setSizeBytes(objects.stream()
                             .mapToLong(RemoteObject::getSizeBytes)

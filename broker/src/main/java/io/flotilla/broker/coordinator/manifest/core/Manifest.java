@@ -15,6 +15,8 @@ import java.util.TreeMap;
 /** The objects of one tiered partition. {@link ManifestCore} changes it. */
 final class Manifest {
     private static final int FOUND_MAX = 1_000;
+    private static final int SMALL_OBJECT_BYTES = 8 << 20;
+    private static final int SMALL_OBJECTS_MAX = 16;
 
     final ManifestId id;
 
@@ -35,6 +37,11 @@ final class Manifest {
     /** Never decreases. */
     long endOffset() {
         return objects.isEmpty() ? startOffset : objects.lastEntry().getValue().getNextOffset();
+    }
+
+    boolean hasManySmallObjects() {
+        return objects.size() + removed.size() >= SMALL_OBJECTS_MAX
+                && sizeBytes < (long) SMALL_OBJECT_BYTES * objects.size();
     }
 
     boolean isEmpty() {

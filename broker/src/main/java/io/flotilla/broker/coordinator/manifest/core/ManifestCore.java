@@ -120,6 +120,9 @@ public final class ManifestCore {
             case FIND -> response.addAllObjects(manifest.find(request.getFind()));
             case KIND_NOT_SET -> throw refused(ErrorCode.INVALID_REQUEST, id, "got an unknown kind of request");
         }
+        // Keeps a topic with a very short local retention from filling the shard for all others.
+        response.getSummaryBuilder()
+                .setFullObjectsOnly(memoryBytes > memoryBytesMax / 2 && manifest.hasManySmallObjects());
         return response.mergeSummary(manifest.summary().build()).build();
     }
 
