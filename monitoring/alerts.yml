@@ -154,6 +154,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has records that have waited over 10 minutes for their upload"
           runbook: docs/operate/tiered-storage.md#when-the-bucket-fails
+      - alert: FlotillaManifestsNearlyFull
+        expr: max by (job) (flotilla_remote_manifest_memory_percent) > 80
+        labels: {severity: warning}
+        annotations:
+          summary: "Uploads will stop; give the brokers more heap, or lower the retention of tiered topics"
+          runbook: docs/reference/limits.md#remote-storage
       - alert: FlotillaCheckpointOld
         expr: max by (job) (flotilla_backup_checkpoint_age_seconds) > 900
         labels: {severity: warning}
