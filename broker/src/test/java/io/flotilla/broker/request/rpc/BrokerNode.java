@@ -118,22 +118,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 requested -> local(requested).map(found -> found),
                 controlLoop,
                 clock));
-        PartitionServices ports = new PartitionServices(
-                id,
-                clock,
-                cluster::propose,
-                fetcher,
-                (broker, brokerEpoch) -> cluster.isCurrent(broker, brokerEpoch),
-                this,
-                new ReplicaSessionIds(),
-                new RejectedProducers.Shared(),
-                (broker, listener) -> "client" + broker + ":9092",
-                this,
-                logReaders,
-                flushing,
-                new Validators(Runnable::run),
-                new RecordingTransactionClient(),
-                leader -> {});
+        PartitionServices ports = partitionServices(cluster);
         this.partition = new Partition(
                 new PartitionConfig(
                         TwoBrokers.PARTITION,
@@ -164,6 +149,25 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 .build()
                 .start();
         loop.start(workers, timer);
+    }
+
+    private PartitionServices partitionServices(TwoBrokers cluster) {
+        return new PartitionServices(
+                id,
+                clock,
+                cluster::propose,
+                fetcher,
+                (broker, brokerEpoch) -> cluster.isCurrent(broker, brokerEpoch),
+                this,
+                new ReplicaSessionIds(),
+                new RejectedProducers.Shared(),
+                (broker, listener) -> "client" + broker + ":9092",
+                this,
+                logReaders,
+                flushing,
+                new Validators(Runnable::run),
+                new RecordingTransactionClient(),
+                leader -> {});
     }
 
     private ScrubVerifier scrubVerifier(int id, TwoBrokers cluster) {
