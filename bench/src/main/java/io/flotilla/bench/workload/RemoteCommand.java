@@ -82,7 +82,6 @@ public final class RemoteCommand implements Callable<Integer> {
         if (historyMib < 640 || historyMib > 10_240) {
             throw new ParameterException(spec.commandLine(), "--history-mib " + historyMib + ": use 640 to 10240");
         }
-        clusterOptions.disableC2WhenShortOfCores();
         try (Bucket bucket = clusterOptions.bucket(weed)) {
             bucket.create();
             run(bucket, "large", historyMib);
