@@ -10,6 +10,7 @@ import io.flotilla.system.support.InProcessCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -34,6 +35,14 @@ final class BackupTool {
     Command restore(int id, Path backup, String... options) throws IOException {
         Stream<String> common = Stream.of("restore", "--config", file(id), "--from", backup.toString());
         return run(Stream.concat(common, Stream.of(options)).toArray(String[]::new));
+    }
+
+    Command onCheckpoint(String command, int id, String checkpoint) {
+        try {
+            return run(command, "--config", file(id), "--checkpoint", checkpoint);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     static Command run(String... args) {

@@ -205,6 +205,39 @@ class NodeFoldersTest {
         assertThat(plan("nodes=3")).contains("CLIENT://127.0.0.1:31030").endsWith("start 2 3 4; add 4\n");
     }
 
+    @Test
+    void restoreTakesItsBrokersFromTheCheckpoint() throws Exception {
+        assertThat(planRestore("1 2 4 7", ":"))
+                .isEqualTo("2 combined nodes and 1 controllers and 2 brokers: 1 2 3 4 7\n");
+        assertThat(planRestore("4 5 6", ":")).isEqualTo("3 controllers and 3 brokers: 1 2 3 4 5 6\n");
+        assertThat(planRestore("1 2 3", "nodes=1")).isEqualTo("1 combined nodes and 2 brokers: 1 2 3\n");
+        assertThat(planRestore("1 2 3", "controllers=1 brokers=3")).contains("node 1 would not be one");
+    }
+
+    @Test
+    void restoreRefusesDataUnlessItWasInterruptedAndThenNothingElseStartsTheNodes() throws Exception {
+        Path node = node(1, "controller.quorum.voters=" + VOTERS);
+        assertThat(planRestore("1 2 3", ":")).contains(node + " has data");
+        Files.writeString(node.resolve("restoring"), "latest");
+        assertThat(planRestore("1 2 3", ":")).isEqualTo("3 combined nodes: 1 2 3\n");
+        assertThat(Shell.run(Map.of(), Shell.SCRIPTS + "/start-cluster.sh --dir " + folder)
+                        .output())
+                .contains("run this again with --restore latest");
+    }
+
+    private String planRestore(String brokers, String variables) throws Exception {
+        return Shell.run(Map.of("SCRIPTS", Shell.SCRIPTS.toString(), "DIR", folder.toString()), """
+                set -euo pipefail
+                for file in lib lib/hosts lib/plan lib/restore; do . "$SCRIPTS/$file.sh"; done
+                describe_checkpoint() { echo "Brokers: %s" >"$work/checkpoint"; }
+                nodes= controllers= base_port= combined=false restore=latest; %s
+                cluster_option --dir "$DIR"; open_hosts; inspect_hosts; plan_restored_cluster
+                echo "$(shape_text):" $(planned_on here)
+                """.formatted(
+                                brokers, variables))
+                .output();
+    }
+
     private void threeVoters() throws IOException {
         for (int id = 1; id <= 3; id++) {
             node(id, "controller.quorum.voters=" + VOTERS);

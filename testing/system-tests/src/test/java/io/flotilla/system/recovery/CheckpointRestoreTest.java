@@ -1,0 +1,302 @@
+package io.flotilla.system.recovery;
+
+import static io.flotilla.system.recovery.BackupTool.fails;
+import static io.flotilla.system.recovery.BackupTool.succeeds;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.common.collect.Iterables;
+import io.flotilla.broker.remote.catalog.CheckpointKey;
+import io.flotilla.client.Consumer;
+import io.flotilla.client.Kv;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.OffsetAndMetadata;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.model.security.ScramUser;
+import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.proto.v1.ReceivedRecord;
+import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.RemoteFixture;
+import io.flotilla.system.support.StubQueue;
+import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Restores the checkpoints of running clusters, as docs/operate/backup.md describes. */
+@Tag("slow")
+class CheckpointRestoreTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final TopicPartition EVENTS = new TopicPartition("events", 0);
+
+    @TempDir
+    Path bucket;
+
+    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+
+    private record Site(InProcessCluster cluster, BackupTool tool) {}
+
+    @AfterEach
+    void close() throws Exception {
+        while (!opened.isEmpty()) {
+            opened.pop().close();
+        }
+    }
+
+    @Test
+    void restoredClusterHasAllStateAndServesWithoutItsTieredHistory() throws IOException {
+        Site site = site(1, Map.of());
+        InProcessCluster cluster = site.cluster().start();
+        RemoteFixture.createTieredTopic(cluster, "events", 1, 1, Map.of());
+        List<String> events = writeUntilTiered(cluster);
+        cluster.createTopic(new NewTopic("bills", 1, 1));
+        StubQueue jobs = open(new StubQueue(cluster, "jobs"));
+        Producer transaction = writeState(cluster, jobs);
+        String checkpoint = awaitCheckpoint("0-");
+        Kv kv = open(new Kv(cluster.config(Map.of())));
+        long lostRevision = kv.put("/rate", "lost");
+        cluster.stop(1);
+        assertThat(fails(site.tool().onCheckpoint("restore", 1, checkpoint))).contains("is not empty");
+        site.tool().loseDisk(1);
+        Path history = bucket.resolve("shop/" + checkpoint).resolveSibling("logs");
+        Path hidden = Files.move(history, history.resolveSibling("hidden"));
+
+        assertThat(succeeds(site.tool().onCheckpoint("restore", 1, checkpoint))).contains("Beginning", "generation 1");
+        cluster.start();
+
+        Producer producer = open(new Producer(cluster.config(Map.of())));
+        assertThat(send(producer, "events", "new")).isEqualTo(events.size());
+        assertThat(read(cluster, "events", events.size(), 1)).containsExactly("new");
+        assertThat(RemoteFixture.localStart(cluster, 1, "events", 0)).isPositive();
+        Files.move(hidden, history);
+        events.add("new");
+        assertThat(read(cluster, "events", 0, events.size())).isEqualTo(events);
+        send(producer, "bills", "new");
+        assertThat(read(cluster, "bills", 0, 2)).containsExactly("committed", "new");
+        assertThatThrownBy(transaction::commitTransaction).hasMessageContaining("billing");
+        assertThat(group(cluster).committed(Set.of(EVENTS)).get(EVENTS).offset())
+                .isEqualTo(1);
+        assertThat(cluster.admin().security().describeUsers().keySet())
+                .extracting(ScramUser::name)
+                .contains("alice");
+        assertThat(kv.get("/rate").orElseThrow().text()).isEqualTo("0.19");
+        assertThat(kv.put("/rate", "0.20")).isGreaterThan(lostRevision);
+        List<ReceivedRecord> received = new ArrayList<>();
+        Await.until("a job is received", TIMEOUT, () -> received.addAll(jobs.receive("jobs", 1_000)));
+        assertThat(StubQueue.describe(received)).containsExactly("waiting#1");
+    }
+
+    @Test
+    void rehearsalBesideTheLiveClusterChangesNoneOfItsObjectsUntilItAdoptsThem() throws IOException {
+        Site live = site(2, Map.of());
+        RemoteFixture.createTieredTopic(live.cluster().start(), "events", 1, 2, Map.of());
+        List<String> events = writeUntilTiered(live.cluster());
+        String checkpoint = awaitCheckpoint("0-");
+        Await.until(
+                "there is no orphan",
+                TIMEOUT,
+                () -> succeeds(live.tool().onCheckpoint("verify", 1, "latest")).contains("Orphans:    0"));
+        Map<Path, byte[]> before = new TreeMap<>();
+        for (Path object : Iterables.concat(objects("0-", "logs"), objects("0-", "backup"))) {
+            before.put(object, Files.readAllBytes(object));
+        }
+        assertThat(fails(live.tool().onCheckpoint("restore", 1, "latest"))).contains("a controller is running");
+
+        Site copy = site(2, Map.of("backup.retention.ms", "1000"));
+        String first = succeeds(copy.tool().onCheckpoint("restore", 1, "latest"));
+        awaitCheckpoint("0-");
+        assertThat(succeeds(copy.tool().onCheckpoint("restore", 2, "latest")))
+                .isEqualTo(first.replace("Beginning", "Continuing").replace("node 1", "node 2"));
+        copy.cluster().start().awaitFullIsr();
+        assertThat(read(copy.cluster(), "events", 0, events.size())).isEqualTo(events);
+        writeUntilTiered(copy.cluster());
+        assertThat(objects("1-", "logs")).isNotEmpty();
+        Await.until("the topic is deleted", TIMEOUT, () -> {
+            copy.cluster().admin().deleteTopics(List.of("events"));
+            return !copy.cluster().admin().describeTopics().containsKey("events");
+        });
+        Await.until(
+                "the copy deletes its own objects",
+                TIMEOUT,
+                () -> objects("1-", "logs").isEmpty());
+
+        before.forEach((object, bytes) -> assertThat(object).hasBinaryContent(bytes));
+        succeeds(live.tool().onCheckpoint("verify", 1, checkpoint));
+        assertThat(read(live.cluster(), "events", 0, events.size())).isEqualTo(events);
+
+        live.cluster().stop(1, 2);
+        assertThat(succeeds(BackupTool.run(
+                        "adopt", "--bootstrap-server", copy.cluster().address(1))))
+                .contains("[0-");
+        Await.until(
+                "the adopted objects are deleted",
+                TIMEOUT,
+                () -> before.keySet().stream().noneMatch(Files::exists));
+    }
+
+    @Test
+    void damagedObjectsAreNamedAndAFailedRestoreCanBeRepeated(@TempDir Path disks) throws IOException {
+        Site site = site(1, Map.of());
+        RemoteFixture.createTieredTopic(site.cluster().start(), "events", 1, 1, Map.of());
+        List<String> events = writeUntilTiered(site.cluster());
+        awaitCheckpoint("0-");
+        Await.until(
+                "there is no orphan",
+                TIMEOUT,
+                () -> succeeds(site.tool().onCheckpoint("verify", 1, "latest")).contains("Orphans:    0"));
+        site.cluster().stop(1);
+        Path tiered = objects("0-", "logs").get(0);
+        Path moved = Files.move(tiered, tiered.resolveSibling("orphan"));
+        assertThat(fails(site.tool().onCheckpoint("verify", 1, "latest")))
+                .contains(tiered.toString(), moved.toString());
+        invertFirstBytes(Files.move(moved, tiered));
+        assertThat(fails(site.tool().onCheckpoint("verify", 1, "latest"))).contains(tiered + " is corrupt");
+        invertFirstBytes(tiered);
+        succeeds(BackupTool.run("verify", "--override", "remote.storage.uri=" + bucket.toUri()));
+
+        Site twoDisks = site(1, Map.of("log.dirs", disks.resolve("a") + "," + disks.resolve("b")));
+        Path[] packs = objects("0-", "backup").stream()
+                .filter(path -> !path.toString().endsWith(".metadata"))
+                .toArray(Path[]::new);
+        invertFirstBytes(packs);
+        assertThat(fails(twoDisks.tool().onCheckpoint("verify", 1, "latest"))).containsPattern("/backup/.* is corrupt");
+        assertThat(fails(twoDisks.tool().onCheckpoint("restore", 1, "latest")))
+                .containsPattern("/backup/.* is corrupt");
+        assertThat(InProcessCluster.startupFailure(twoDisks.cluster().node(1)))
+                .contains("run flotilla backup restore again");
+        invertFirstBytes(packs);
+
+        assertThat(succeeds(twoDisks.tool().onCheckpoint("restore", 1, "latest")))
+                .contains("Continuing", "generation 1");
+        assertThat(succeeds(twoDisks.tool().onCheckpoint("restore", 1, "latest")))
+                .contains("Continuing", "generation 1");
+        assertThat(read(twoDisks.cluster().start(), "events", 0, events.size())).isEqualTo(events);
+    }
+
+    private static void invertFirstBytes(Path... objects) throws IOException {
+        for (Path object : objects) {
+            byte[] bytes = Files.readAllBytes(object);
+            bytes[0] = (byte) ~bytes[0];
+            Files.write(object, bytes);
+        }
+    }
+
+    private Site site(int nodes, Map<String, String> more) {
+        Map<String, String> properties = RemoteFixture.properties(bucket);
+        properties.putAll(Map.of(
+                "cluster.id",
+                "shop",
+                "backup.interval.ms",
+                "500",
+                "offsets.topic.num.partitions",
+                "1",
+                "transaction.state.log.num.partitions",
+                "1",
+                "controlled.shutdown.enable",
+                "false"));
+        properties.putAll(more);
+        InProcessCluster cluster = open(InProcessCluster.ofNodes(nodes));
+        var tool = new BackupTool(cluster);
+        cluster.layout().ids().forEach(id -> tool.configure(id, false, properties));
+        return new Site(cluster, tool);
+    }
+
+    /** Returns the values, of which at least the first is only in the bucket. */
+    private List<String> writeUntilTiered(InProcessCluster cluster) {
+        List<String> values = new ArrayList<>(List.of("first"));
+        try (Producer producer = new Producer(cluster.config(Map.of()))) {
+            long first = send(producer, "events", "first");
+            Await.until("a record is only in the bucket", TIMEOUT, () -> {
+                values.add("event " + values.size());
+                send(producer, "events", Iterables.getLast(values));
+                return RemoteFixture.localStart(cluster, 1, "events", 0) > first;
+            });
+        }
+        return values;
+    }
+
+    /** Returns the producer of an open transaction. */
+    private Producer writeState(InProcessCluster cluster, StubQueue jobs) {
+        group(cluster).commitSync(Map.of(EVENTS, new OffsetAndMetadata(1)));
+        cluster.admin().security().setPassword("alice", "correct horse", 4096);
+        open(new Kv(cluster.config(Map.of()))).put("/rate", "0.19");
+        jobs.publish("finished");
+        jobs.finish(1, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT);
+        jobs.publish("waiting");
+        Producer producer = open(new Producer(
+                cluster.config(Map.of("transactional.id", "billing", "transaction.timeout.ms", "900000"))));
+        producer.initTransactions();
+        producer.beginTransaction();
+        send(producer, "bills", "aborted");
+        producer.abortTransaction();
+        producer.beginTransaction();
+        send(producer, "bills", "committed");
+        producer.commitTransaction();
+        producer.beginTransaction();
+        send(producer, "bills", "open");
+        return producer;
+    }
+
+    /** Returns the id of a checkpoint that began after this call. */
+    private String awaitCheckpoint(String generation) {
+        long nowMs = System.currentTimeMillis();
+        List<String> ids = new ArrayList<>();
+        Await.until("a checkpoint is written", TIMEOUT, () -> {
+            for (Path object : objects(generation, "checkpoints")) {
+                CheckpointKey.parse(object.toString())
+                        .filter(key -> key.timeMs() > nowMs)
+                        .ifPresent(key -> ids.add(bucket.relativize(object).getName(1) + "/" + key.number()));
+            }
+            return !ids.isEmpty();
+        });
+        return ids.get(0);
+    }
+
+    private List<Path> objects(String generation, String folder) {
+        return RemoteFixture.objects(bucket, folder).stream()
+                .filter(path -> path.toString().contains("/shop/" + generation))
+                .toList();
+    }
+
+    private Consumer group(InProcessCluster cluster) {
+        return open(new Consumer(cluster.config(Map.of("group.id", "shipping"))));
+    }
+
+    private static long send(Producer producer, String topic, String value) {
+        return producer.send(ProducerRecord.of(topic, null, value)).join().offset();
+    }
+
+    private static List<String> read(InProcessCluster cluster, String topic, long offset, int count) {
+        List<String> values = new ArrayList<>();
+        try (Consumer consumer = new Consumer(
+                cluster.config(Map.of("auto.offset.reset", "none", "isolation.level", "read_committed")))) {
+            consumer.assign(List.of(new TopicPartition(topic, 0)));
+            consumer.seek(new TopicPartition(topic, 0), offset);
+            Await.until(count + " records of " + topic + " are read", TIMEOUT, () -> {
+                consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(new String(record.value(), UTF_8)));
+                return values.size() >= count;
+            });
+        }
+        return values;
+    }
+
+    private <T extends AutoCloseable> T open(T resource) {
+        opened.push(resource);
+        return resource;
+    }
+}
