@@ -24,8 +24,8 @@
 #   check HISTORY  check a recorded history; --report also writes its HTML report
 #   clean          remove the containers and loop mounts left by a killed run
 #
-# Each run but soak and lost-source writes run/chaos/NAME-SEED/report.html. A failed run also leaves its history (JSON Lines, one
-# operation per line) and the node logs there. Network and disk faults need root.
+# Each run but soak, lost-source and lost-cluster writes run/chaos/NAME-SEED/report.html. A failed run also leaves its history
+# (JSON Lines, one operation per line) and the node logs there. Network and disk faults need root.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"

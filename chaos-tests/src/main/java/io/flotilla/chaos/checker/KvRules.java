@@ -65,7 +65,7 @@ final class KvRules {
                         counts.expiredLeases()));
     }
 
-    private static KvCall parse(Mop.KvCall call) {
+    static KvCall parse(Mop.KvCall call) {
         String response = call.response();
         return new KvCall(
                 parse(call.method() + "Request", call.request()),

@@ -1,7 +1,9 @@
 package io.flotilla.chaos.cluster;
 
+import com.google.common.io.Closer;
 import io.flotilla.client.Admin;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class ContainerCluster implements AutoCloseable {
     private final PrivateNetwork network;
     private final List<ContainerNode> nodes = new CopyOnWriteArrayList<>();
-    private @Nullable DriverContainer driver;
+    private final List<DriverContainer> drivers = new CopyOnWriteArrayList<>();
     private @Nullable ContainerCluster second;
     private final Set<Integer> retired = ConcurrentHashMap.newKeySet();
     private volatile Map<String, String> credentials = Map.of();
@@ -55,10 +57,21 @@ public final class ContainerCluster implements AutoCloseable {
      */
     public synchronized void start(String image, int size, Set<Capability> capabilities, Map<String, String> overrides)
             throws IOException {
+        start(image, size, capabilities, overrides, (node, container) -> {});
+    }
+
+    public synchronized void start(
+            String image,
+            int size,
+            Set<Capability> capabilities,
+            Map<String, String> overrides,
+            ContainerNode.Setup setup)
+            throws IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(this::close, "cluster-cleanup"));
         for (int id = 1; id <= size; id++) {
             LoopDisk disk = capabilities.contains(Capability.LOOP_DISKS) ? LoopDisk.create() : null;
             nodes.add(new ContainerNode(id, size, network, overrides, disk, (node, container) -> {
+                setup.apply(node, container);
                 if (capabilities.contains(Capability.FAKE_TIME)) {
                     FakeTime.install(container);
                 }
@@ -146,15 +159,16 @@ public final class ContainerCluster implements AutoCloseable {
 
     /** Creates the container for the workload, which uses the image's client and writes {@code history} on the host. */
     public synchronized DriverContainer driver(String image, Path history, List<String> arguments) {
-        driver = new DriverContainer(image, network, bootstrapServers(), history, arguments);
+        var driver = new DriverContainer(image, network, bootstrapServers(), history, arguments);
+        drivers.add(driver);
         return driver;
     }
 
     /** Calls the action with the name and the output of each container. */
     public void forEachLog(BiConsumer<String, String> action) {
         nodes.forEach(node -> action.accept(ContainerNode.name(node.id()), node.log()));
-        if (driver != null) {
-            action.accept("driver", driver.log());
+        for (int i = 0; i < drivers.size(); i++) {
+            action.accept(i == 0 ? "driver" : "driver-" + i, drivers.get(i).log());
         }
     }
 
@@ -164,12 +178,14 @@ public final class ContainerCluster implements AutoCloseable {
             return;
         }
         closed = true;
-        DriverContainer workload = driver;
         ContainerCluster other = second;
         try (network;
                 other;
-                workload) {
+                Closer workloads = Closer.create()) {
+            drivers.forEach(driver -> workloads.register(driver::close));
             onEach(nodes, ContainerNode::close);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

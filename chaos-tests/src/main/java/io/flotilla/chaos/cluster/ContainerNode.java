@@ -4,6 +4,7 @@ import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -167,9 +168,11 @@ public final class ContainerNode {
 
     /** Returns a host command that runs the script in a new container with this node's image, user and files. */
     public List<String> shellCommand(String script) {
-        return List.of(
-                "docker",
-                "run",
+        List<String> command = new ArrayList<>(List.of("docker", "run"));
+        for (int other = 1; other <= size; other++) { // see addHostNames
+            command.add("--add-host=" + name(other) + ":" + address(other, network));
+        }
+        command.addAll(List.of(
                 "--rm",
                 "--pull=never",
                 "--label=" + LABEL + "=shell",
@@ -178,7 +181,8 @@ public final class ContainerNode {
                 "--entrypoint=bash",
                 container().getDockerImageName(),
                 "-ec",
-                script);
+                script));
+        return command;
     }
 
     /** Returns whether the node has ever been started. */

@@ -125,6 +125,8 @@ public final class RunCommand implements Callable<Integer> {
                 new RunSettings(image, drawn, minutes == null ? 2 : minutes, acks, results, keep, roundTripMs);
         if (scenario == Scenario.LOST_SOURCE) {
             return new StandbyRun(settings, out)::run;
+        } else if (scenario == Scenario.LOST_CLUSTER) {
+            return new RestoreRun(settings, out)::run;
         }
         return () -> new ScenarioRun(scenario, settings, out).run().holds();
     }

@@ -109,7 +109,9 @@ public enum Scenario {
     /** Has no single fault and no history, and runs in {@link io.flotilla.chaos.soak.SoakRun}. */
     SOAK("age a cluster by a year in 20 minutes, replace every node, then follow the runbooks", null),
     /** Runs in {@link StandbyRun}. */
-    LOST_SOURCE("kill -9 leaders on both sides of a mirror, then its whole source; the standby must be a prefix", null);
+    LOST_SOURCE("kill -9 leaders on both sides of a mirror, then its whole source; the standby must be a prefix", null),
+    /** Runs in {@link RestoreRun}. */
+    LOST_CLUSTER("destroy all disks under transactions, a queue and keys, and restore a checkpoint", null);
 
     static final int PARTITIONS = 6;
 
@@ -138,7 +140,7 @@ public enum Scenario {
     Optional<String> unsupported() {
         Set<Capability> required = switch (this) {
             case SOAK -> Set.of(Capability.LOOP_DISKS);
-            case LOST_SOURCE -> Set.of();
+            case LOST_SOURCE, LOST_CLUSTER -> Set.of();
             default -> fault().requires();
         };
         return required.stream()
@@ -200,7 +202,7 @@ public enum Scenario {
             case NO_FAULT ->
                 new Mop.Expectation(
                         replicas, 0, 0, 0, faults, 0, 0, Set.of(Rule.UNKNOWN_OUTCOMES_OPTIONAL, Rule.NO_ELECTIONS));
-            case SOAK, LOST_SOURCE -> throw new IllegalStateException(this + " checks no history");
+            case SOAK, LOST_SOURCE, LOST_CLUSTER -> throw new IllegalStateException(this + " checks no history");
         };
     }
 

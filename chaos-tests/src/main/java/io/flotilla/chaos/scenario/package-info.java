@@ -23,6 +23,9 @@
  * <p>{@code lost-source} mirrors plain and transactional writes to a second cluster. It kills a leader on each side,
  * then all nodes of the source, and forces a promotion. It checks no history, but compares the two clusters' logs and
  * group offsets.
+ *
+ * <p>{@code lost-cluster} runs the bank on a tiered topic, a queue and keys. It kills single nodes, then all of them,
+ * deletes their data, and compares the restored cluster with the histories.
  */
 @NullMarked
 package io.flotilla.chaos.scenario;

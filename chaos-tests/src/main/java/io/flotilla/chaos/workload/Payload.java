@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes a value together with its partition, so that a record in the wrong partition is detected. */
-final class Payload {
+public final class Payload {
     private static final String FILLING = " and some more, so that it is not all numbers: " + "flotilla ".repeat(8);
 
     private Payload() {}
@@ -21,7 +21,7 @@ final class Payload {
     }
 
     /** Returns the record's value, or a negative number if the bytes are malformed or belong to another partition. */
-    static long decode(ConsumerRecord record) {
+    public static long decode(ConsumerRecord record) {
         return decode(record.topicPartition(), record.offset(), record.value());
     }
 

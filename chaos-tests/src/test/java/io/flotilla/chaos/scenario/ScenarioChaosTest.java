@@ -71,8 +71,11 @@ class ScenarioChaosTest {
             return;
         }
         RunSettings settings = new RunSettings(IMAGE, seed, MINUTES, "all", folder, false, 0);
-        if (scenario == Scenario.LOST_SOURCE) {
-            assertThat(new StandbyRun(settings, out).run())
+        if (scenario == Scenario.LOST_SOURCE || scenario == Scenario.LOST_CLUSTER) {
+            assertThat(
+                            scenario == Scenario.LOST_SOURCE
+                                    ? new StandbyRun(settings, out).run()
+                                    : new RestoreRun(settings, out).run())
                     .as("seed %d, logs in %s", seed, folder)
                     .isTrue();
             return;
