@@ -319,6 +319,7 @@ checks_of_jars() {
   step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
   step "simulator: jobs" logged scripts/simulate.sh --jobs --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
   step "simulator: kv" logged scripts/simulate.sh --kv --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
+  step "simulator: remote" logged scripts/simulate.sh --remote --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
 }
 
 ensure_tools

@@ -19,6 +19,7 @@ public final class PartitionHistory {
     private long trueHighWatermark;
     private long deletable;
     private long deletedEnd;
+    private long uploadedEnd;
     /** For each key, its last offset below a deposed leader's high watermark. Compaction may have relied on it. */
     private final TreeMap<Integer, Long> claimedOffsets = new TreeMap<>();
     /**
@@ -169,9 +170,19 @@ public final class PartitionHistory {
         return trueHighWatermark;
     }
 
-    /** The upper bound for any log start offset: the largest offset for which DeleteRecords was requested. */
+    /** The upper bound for any log start offset: the largest that DeleteRecords or remote retention has called for. */
     public long logStart() {
         return deletable;
+    }
+
+    /** The largest end offset of a committed remote object; 0 without one. */
+    public long uploadedEnd() {
+        return uploadedEnd;
+    }
+
+    /** The upper bound for the first offset on a replica's disk. Earlier records are deleted or uploaded. */
+    public long localStart() {
+        return Math.max(deletable, uploadedEnd);
     }
 
     /** The lower bound for a leader's log start offset: the largest offset for which DeleteRecords succeeded. */
@@ -201,6 +212,10 @@ public final class PartitionHistory {
 
     void mayDelete(long below) {
         deletable = Math.max(deletable, below);
+    }
+
+    void upload(long end) {
+        uploadedEnd = Math.max(uploadedEnd, end);
     }
 
     void delete(long below) {

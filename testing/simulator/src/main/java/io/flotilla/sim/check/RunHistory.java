@@ -25,8 +25,14 @@ public final class RunHistory implements RunObserver {
         PartitionHistory history = new PartitionHistory();
         history.markIncomplete();
         history.mayDelete(of(leader.partition()).logStart());
+        history.upload(of(leader.partition()).uploadedEnd());
         history.commit(leader.stored(), highWatermark);
         partitions.put(leader.partition(), history);
+    }
+
+    /** A manifest has committed an object that ends at this offset. */
+    public void uploaded(PartitionId partition, long end) {
+        of(partition).upload(end);
     }
 
     /** All histories, including those of deleted topics. */

@@ -58,6 +58,7 @@ public final class Operator {
     private final Supplier<MetadataImage> committed;
     private final Map<String, Wanted> wanted = new TreeMap<>();
     private final Map<String, Integer> recreated = new TreeMap<>();
+    private final Map<String, Map<String, String>> overrides = new TreeMap<>();
     /** For each topic name, the id of the last topic whose deletion was requested. */
     private final Map<String, TopicId> deletedIds = new TreeMap<>();
 
@@ -80,6 +81,11 @@ public final class Operator {
     /** Creates the topic, and retries whenever it does not exist. */
     public void want(TopicPlan plan) {
         wanted.put(plan.name(), new Wanted(plan, 0));
+    }
+
+    /** Keeps these configs set on a wanted topic, also when it creates the topic again. */
+    public void override(String name, Map<String, String> configs) {
+        overrides.computeIfAbsent(name, absent -> new TreeMap<>()).putAll(configs);
     }
 
     /** How often it has recreated the topic. */
@@ -249,7 +255,18 @@ public final class Operator {
                 create(topic.plan());
             }
         }
+        overrides.forEach(
+                (name, configs) -> committed.get().topics().named(name).ifPresent(topic -> alter(topic, configs)));
         world.at(PAUSE_NANOS, this::work);
+    }
+
+    private void alter(TopicImage topic, Map<String, String> configs) {
+        if (!topic.configs().entrySet().containsAll(configs.entrySet())) {
+            var alter = AlterTopicConfigsCommand.newBuilder().setTopicId(Ids.bytes(topic.id()));
+            configs.forEach(
+                    (key, value) -> alter.addChangesBuilder().setKey(key).setValue(value));
+            submit(Command.newBuilder().setAlterTopicConfigs(alter));
+        }
     }
 
     private boolean enoughBrokers(TopicPlan plan) {
@@ -265,7 +282,8 @@ public final class Operator {
                                 .setId(Ids.bytes(new TopicId(new UUID(random.nextLong(), random.nextLong()))))
                                 .setPartitions(plan.partitions())
                                 .setReplicationFactor(plan.replicas())
-                                .putAllConfigs(plan.configs()))));
+                                .putAllConfigs(plan.configs())
+                                .putAllConfigs(overrides.getOrDefault(plan.name(), Map.of())))));
     }
 
     /** Submits the command on every node; only the active controller, if there is one, accepts it. */

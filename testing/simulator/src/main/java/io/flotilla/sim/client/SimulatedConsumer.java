@@ -13,6 +13,7 @@ import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated consumer: reads every partition through the client's real fetcher, and queries the latest offsets. */
@@ -82,6 +84,30 @@ public final class SimulatedConsumer {
 
     private void assign(PartitionName name, long nanos) {
         process.at(nanos, () -> client.thread().execute(() -> fetcher.assign(name, ++generation, OffsetSpec.EARLIEST)));
+    }
+
+    /** Reads the partition again from its earliest offset. */
+    public void rewind(PartitionName name) {
+        client.thread().execute(() -> restart(name));
+    }
+
+    /** Looks up an offset. A failure is not reported. */
+    public void find(PartitionName name, OffsetQuestion query, ObjLongConsumer<PartitionId> onFound) {
+        client.thread()
+                .execute(() -> lookup.find(name, query, REQUEST_TIMEOUT_MS, new FetchTransport.OffsetListener() {
+                    @Override
+                    public void foundIn(TopicId topic, FoundOffset found) {
+                        onFound.accept(new PartitionId(topic, name.partition()), found.offset());
+                    }
+
+                    @Override
+                    public void found(FoundOffset offset) {
+                        throw new IllegalStateException("the lookup did not name its topic");
+                    }
+
+                    @Override
+                    public void failed(FlotillaError error) {}
+                }));
     }
 
     /** The number of records received. */

@@ -17,6 +17,9 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
     /** The dead-letter topic of share groups. No client reads it. */
     public static final TopicPlan DEAD_LETTERS = new TopicPlan("dead-letters", 1, 3, 2, Durability.SYNCED);
 
+    /** The only topic with unclean.leader.election.enable. Some runs with remote storage have it. */
+    public static final TopicPlan UNCLEAN = new TopicPlan("unclean", 1, 2, 1, Durability.SYNCED);
+
     /** The topic and the share group of the optional queue, which CreateQueue creates. */
     public static final String QUEUE = "jobs";
 
@@ -66,6 +69,9 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
         }
         if (equals(DEAD_LETTERS)) {
             configs.put("errors.deadletterqueue.group.enable", "true");
+        }
+        if (equals(UNCLEAN)) {
+            configs.put(TopicConfigKey.UNCLEAN_LEADER_ELECTION_ENABLE.key(), "true");
         }
         return configs;
     }

@@ -24,6 +24,15 @@ final class DeletedRecords implements Fault {
                 .isPresent();
     }
 
+    private static boolean isTiered(FaultContext context, PartitionId partition) {
+        return context.image()
+                .topics()
+                .withId(partition.topic())
+                .orElseThrow()
+                .tiering()
+                .isEnabled();
+    }
+
     @Override
     public boolean inject(FaultContext context) {
         List<PartitionId> partitions = context.partitions().stream()
@@ -39,8 +48,12 @@ final class DeletedRecords implements Fault {
                     .filter(ReplicaView::leadsByController)
                     .flatMap(ReplicaView::status)
                     .orElse(null);
-            if (status != null && status.highWatermark() > status.logStart()) {
-                long kept = (status.highWatermark() - status.logStart()) * (share - 1) / share;
+            if (status == null) {
+                continue;
+            }
+            long start = isTiered(context, partition) ? 0 : status.logStart(); // the status has the local start
+            if (status.highWatermark() > start) {
+                long kept = (status.highWatermark() - start) * (share - 1) / share;
                 return node.deleteRecords(partition, status.highWatermark() - kept, context.between(100, 10_000));
             }
         }

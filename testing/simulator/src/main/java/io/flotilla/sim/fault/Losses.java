@@ -1,13 +1,16 @@
 package io.flotilla.sim.fault;
 
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.sim.check.Election;
 import io.flotilla.sim.check.LossBudget;
 import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.check.RunObserver;
+import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -40,6 +44,11 @@ public final class Losses implements LossBudget, RunObserver {
 
         /** Replaces the partition's committed history with its leader's current log. */
         void reset(PartitionId partition);
+
+        /** Whether {@link #reset} must wait, because the metadata still names a leader that has stopped. */
+        default boolean awaitsLeader(PartitionId partition) {
+            return false;
+        }
     }
 
     private record Replica(PartitionId partition, int node) implements Comparable<Replica> {
@@ -90,7 +99,20 @@ public final class Losses implements LossBudget, RunObserver {
 
     @Override
     public boolean mayStall(PartitionId partition) {
-        return stalled.contains(partition) || isLeftWithoutCandidates(partition);
+        return stalled.contains(partition) || isLeftWithoutCandidates(partition) || mayLackManifest(partition);
+    }
+
+    /** Without its manifest, a tiered partition has no log start offset, and no leader after an unclean election. */
+    private boolean mayLackManifest(PartitionId partition) {
+        var topics = cluster.committed().topics();
+        if (topics.withId(partition.topic())
+                .filter(topic -> topic.tiering().isEnabled())
+                .isEmpty()) {
+            return false;
+        }
+        TopicImage shards = topics.named(InternalTopics.REMOTE).orElseThrow();
+        return IntStream.range(0, shards.partitions().size())
+                .anyMatch(shard -> mayStall(new PartitionId(shards.id(), shard)));
     }
 
     /**
@@ -214,7 +236,8 @@ public final class Losses implements LossBudget, RunObserver {
         lowestMinIsr.put(partition, minIsr);
         minIsrMoved.remove(partition);
         stalled.remove(partition);
-        if (suspended.remove(partition)) {
+        if (suspended.contains(partition) && !cluster.awaitsLeader(partition)) {
+            suspended.remove(partition);
             cluster.reset(partition);
         }
     }
@@ -360,6 +383,19 @@ public final class Losses implements LossBudget, RunObserver {
             }
         });
         return assigned;
+    }
+
+    /** Only one topic permits unclean elections. */
+    @Override
+    public void elected(PartitionId partition, Election election) {
+        boolean permitted = cluster.committed()
+                .topics()
+                .withId(partition.topic())
+                .filter(topic -> topic.name().equals(TopicPlan.UNCLEAN.name()))
+                .isPresent();
+        if (permitted && election.risky()) {
+            suspendGuarantee(partition);
+        }
     }
 
     /** After a restart, rejoining the ISR no longer proves that a corrupt replica was rebuilt. */

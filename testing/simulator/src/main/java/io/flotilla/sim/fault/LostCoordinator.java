@@ -21,6 +21,7 @@ record LostCoordinator(String kind, String topic) implements Fault {
             new LostCoordinator("transaction-coordinator-lost", InternalTopics.TRANSACTION_STATE);
 
     static final Fault OF_KV = new LostCoordinator("kv-leader-lost", InternalTopics.KV);
+    static final Fault OF_MANIFESTS = new LostCoordinator("manifest-coordinator-lost", InternalTopics.REMOTE);
 
     @Override
     public boolean inject(FaultContext context) {

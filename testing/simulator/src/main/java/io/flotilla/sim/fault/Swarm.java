@@ -99,6 +99,28 @@ public final class Swarm {
             new Independent(
                     new LatePeerCalls("init-calls-late", LateCalls.Method.FORWARD), "late init calls", 1, 8_000));
 
+    /** Only in runs with remote storage. */
+    private static final List<Independent> OF_REMOTE = List.of(
+            new Independent(BucketFault.UNRELIABLE, "unreliable bucket", 1, 8_000),
+            new Independent(BucketFault.OUTAGE, "bucket outages", 2, 50_000),
+            new Independent(LostCoordinator.OF_MANIFESTS, "lost manifest coordinators", 3, 50_000),
+            new Independent(new SlowCheckpoints(), "slow checkpoints", 1, 8_000),
+            new Independent(new UncleanElection(), "unclean elections", 1, 40_000),
+            new Independent(new ElectedPreferred(), "moved uploaders", 2, 10_000),
+            new Independent(new DeletedRecords(), "remote deletions", 3, 20_000),
+            new Independent(new RecreatedTopic(), "recreated tiered topics", 3, 50_000),
+            new Independent(DiskReplacement.EMPTY, "lost local tails", 3, 40_000),
+            new Independent(
+                    new LatePeerCalls("manifest-calls-late", LateCalls.Method.MANIFEST),
+                    "late manifest calls",
+                    1,
+                    20_000),
+            new Independent(
+                    new LatePeerCalls("checkpoint-calls-late", LateCalls.Method.CHECKPOINT),
+                    "late checkpoint calls",
+                    2,
+                    15_000));
+
     /** Locks and delays follow the leader's clock, so a queue takes as much longer to drain as that is set back. */
     private static final Fault SMALL_CLOCK_JUMP = new ClockJump(1_000);
 
@@ -107,7 +129,8 @@ public final class Swarm {
         NONE,
         TRANSACTIONS,
         QUEUES,
-        KV
+        KV,
+        REMOTE
     }
 
     private final FaultContext context;
@@ -150,7 +173,7 @@ public final class Swarm {
     public static List<String> kinds() {
         return Stream.concat(
                         ALL.stream(),
-                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES, OF_KV)
+                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES, OF_KV, OF_REMOTE)
                                 .flatMap(List::stream)
                                 .map(Independent::fault))
                 .map(Fault::kind)
@@ -171,6 +194,7 @@ public final class Swarm {
             case TRANSACTIONS -> TRANSACTIONAL;
             case QUEUES -> OF_QUEUES;
             case KV -> OF_KV;
+            case REMOTE -> OF_REMOTE;
         };
         return Stream.concat(draw(world, INDEPENDENT, focus == Focus.NONE ? 1 : 2), draw(world, focused, 1));
     }

@@ -83,7 +83,7 @@ public final class ConsistentRead implements Predicate, RunObserver {
 
     private void verify(ReplicaView leader, PartitionHistory history) {
         StoredLog log = leader.stored();
-        history.served().tailMap(history.logStart(), true).forEach((offset, value) -> {
+        history.served().tailMap(history.localStart(), true).forEach((offset, value) -> {
             Optional<StoredBatch> batch = log.at(offset);
             check(
                     batch.filter(found -> found.recordAt(offset)

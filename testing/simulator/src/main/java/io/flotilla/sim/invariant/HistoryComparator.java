@@ -21,7 +21,7 @@ final class HistoryComparator {
         for (; index < log.size() && log.get(index).nextOffset() <= below; index++) {
             StoredBatch batch = log.get(index);
             StoredBatch was = history.committed().get(batch.baseOffset());
-            if (was == null && batch.nextOffset() <= history.logStart()) {
+            if (was == null && batch.nextOffset() <= history.localStart()) {
                 continue; // deleted before the history recorded it
             }
             boolean same = was != null && was.hash() == batch.hash();

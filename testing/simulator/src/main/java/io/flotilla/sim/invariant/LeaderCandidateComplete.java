@@ -32,14 +32,14 @@ public final class LeaderCandidateComplete implements Predicate {
         List<Integer> candidates = new ArrayList<>(state.isr());
         candidates.addAll(state.elr());
         for (int id : candidates) {
-            if (needed > history.logStart() && !cluster.losses().isDestroyed(id, partition)) {
+            if (needed > history.localStart() && !cluster.losses().isDestroyed(id, partition)) {
                 ReplicaView replica = cluster.node(id).replica(partition).orElse(null);
                 StoredLog log = replica == null ? StoredLog.EMPTY : kept(replica);
-                if (log.end() < history.logStart() && cluster.losses().isReplaced(partition)) {
+                if (log.end() < history.localStart() && cluster.losses().isReplaced(partition)) {
                     continue; // the corrupt segment holds only deleted records, and recovery skips it
                 }
                 check(
-                        log.end() >= needed && log.logStart() <= history.logStart(),
+                        log.end() >= needed && log.logStart() <= history.localStart(),
                         "broker %d may lead %s (isr %s, elr %s) and keeps [%d, %d) of the offsets [%d, %d) committed",
                         id,
                         partition,
@@ -47,7 +47,7 @@ public final class LeaderCandidateComplete implements Predicate {
                         state.elr(),
                         log.logStart(),
                         log.end(),
-                        history.logStart(),
+                        history.localStart(),
                         needed);
                 if (replica != null) {
                     comparator

@@ -41,7 +41,7 @@ public final class LeaderComplete implements Predicate {
 
     private void verify(ReplicaView leader, PartitionHistory history) {
         check(
-                leader.stored().logStart() <= history.logStart(),
+                leader.stored().logStart() <= history.localStart(),
                 "broker %d leads %s with a log that begins at %d, but no deletion up to there was requested",
                 leader.node().id(),
                 leader.partition(),

@@ -79,7 +79,7 @@ public final class NoAckedLost implements Predicate, RunObserver {
     private void verifyOnAnyReplica(List<ReplicaView> replicas, PartitionHistory history) {
         for (AckedRecord record : history.ackedInOrder()) {
             check(
-                    record.offset() < history.logStart()
+                    record.offset() < history.localStart()
                             || replicas.stream().anyMatch(replica -> holds(replica.stored(), record, history)),
                     "%s is on no replica, and there is no leader; the replicas are %s",
                     record,
@@ -98,7 +98,7 @@ public final class NoAckedLost implements Predicate, RunObserver {
         Progress seen = progress.get(replica);
         int from = seen != null && seen.lineage() == log.lineage() && seen.history() == history ? seen.acked() : 0;
         for (AckedRecord record : acked.subList(from, acked.size())) {
-            if (record.offset() >= history.logStart()) { // lower offsets were deleted on request
+            if (record.offset() >= history.localStart()) { // lower offsets were deleted on request, or uploaded
                 verify(replica, log, record, history);
             }
         }

@@ -1,6 +1,7 @@
 package io.flotilla.sim.node;
 
 import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.sim.bucket.SimulatedBucket;
 import io.flotilla.sim.check.ChangeCollector;
 import io.flotilla.sim.check.PendingViolations;
 import io.flotilla.sim.check.RunObserver;
@@ -10,11 +11,18 @@ import io.flotilla.sim.quorum.MetadataLog;
 import io.flotilla.sim.rpc.Wire;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /** The environment that all nodes of a cluster share. */
-public record Environment(World world, Network network, Metadata metadata, NodeSettings settings, Watch watch) {
+public record Environment(
+        World world,
+        Network network,
+        Metadata metadata,
+        NodeSettings settings,
+        Watch watch,
+        Optional<SimulatedBucket> bucket) {
     /** The links and connections between hosts, and each process's port to a mirror's source, if one is set. */
     public record Network(Links links, Wire wire, AtomicReference<Function<OsProcess, Sources>> sources) {}
 

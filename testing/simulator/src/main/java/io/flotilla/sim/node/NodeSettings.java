@@ -89,8 +89,9 @@ public record NodeSettings(
      * The configuration of a node's broker. The node's disks and controller are set up separately.
      *
      * @param parks whether share partitions have so little memory that they park a few dozen records
+     * @param remote whether checkpoints must expire within the run, although a wrong clock has paused expiry
      */
-    NodeConfig config(int id, String rack, boolean parks, long seed) {
+    NodeConfig config(int id, String rack, boolean parks, long seed, boolean remote) {
         String unlimited = String.valueOf(1L << 50); // the default depends on the heap size
         String controllers = voters.stream()
                 .map(voter -> Node.internalEndpoint(voter).toString())
@@ -107,6 +108,7 @@ public record NodeSettings(
                 Map.entry("compression.type", compressionType(id, seed)),
                 Map.entry("log.dirs", "unused"),
                 Map.entry("broker.clock.skew.max.ms", "3600000"), // small clock jumps must not stop expiry
+                Map.entry("broker.clock.settle.ms", remote ? "40000" : "1800000"), // longer than a clock is wrong
                 Map.entry("network.memory.max.bytes", String.valueOf(64 << 20)),
                 // Simulated logs are small, so only small limits make responses wait for credit and for their turn.
                 Map.entry("replica.fetch.max.bytes", String.valueOf(seed % 4 == 0 ? 2 << 10 : 1 << 20)),

@@ -168,7 +168,8 @@ public final class NodeWiring {
                         node.id(),
                         Racks.of(env.world(), node.id()),
                         parks,
-                        env.world().seed());
+                        env.world().seed(),
+                        env.bucket().isPresent());
         BrokerPorts ports = ports();
         NodeSecurity security = NodeSecurity.withoutTls(config.security(), ports.clock());
         BrokerContext context = new BrokerContext(config, ports, security);
@@ -294,7 +295,7 @@ public final class NodeWiring {
                 /* mirrorTasks= */ task -> {}, // they block, so they are not simulated
                 sender -> new ObservedRequestSender(sender, this::onFollowerRequest),
                 listener -> new ObservedPartitionListener(listener, this::dropped),
-                /* remote= */ Optional.empty());
+                env.bucket().map(bucket -> bucket.portsOf(process)));
     }
 
     /**

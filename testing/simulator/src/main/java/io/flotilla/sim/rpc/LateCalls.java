@@ -1,8 +1,10 @@
 package io.flotilla.sim.rpc;
 
+import io.flotilla.proto.internal.v1.CheckpointServiceGrpc;
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
+import io.flotilla.proto.internal.v1.ManifestServiceGrpc;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.sim.world.OsProcess;
@@ -43,7 +45,9 @@ public final class LateCalls {
         FORWARD(TransactionCoordinationServiceGrpc.getForwardTransactionMethod()),
         COORDINATE(CoordinationServiceGrpc.getCoordinateMethod()),
         SHARE(ShareServiceGrpc.getShareMethod()),
-        KV(KvStoreServiceGrpc.getKvMethod());
+        KV(KvStoreServiceGrpc.getKvMethod()),
+        MANIFEST(ManifestServiceGrpc.getManifestMethod()),
+        CHECKPOINT(CheckpointServiceGrpc.getCheckpointStepMethod());
 
         private final String fullName;
 

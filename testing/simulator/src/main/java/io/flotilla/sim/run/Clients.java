@@ -3,12 +3,15 @@ package io.flotilla.sim.run;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.client.Operator;
 import io.flotilla.sim.client.SimulatedConsumer;
 import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.queue.Queues;
+import io.flotilla.sim.remote.RemoteChecker;
+import io.flotilla.sim.remote.RemoteLoad;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +34,7 @@ final class Clients {
     private final Optional<Queues> queues;
     private final Optional<SimulatedKv> kv;
     private final Optional<MirrorLoad> mirror;
+    private Optional<RemoteLoad> remote = Optional.empty();
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
@@ -64,6 +68,20 @@ final class Clients {
             writers.forEach(SimulatedProducer::slowDown);
         }
         reads(context);
+    }
+
+    /** Adds the load of a run with remote storage, on a host of its own. */
+    RemoteLoad addRemote(Cluster cluster, Operator operator) {
+        writers.forEach(SimulatedProducer::slowDown);
+        var checker =
+                new RemoteChecker(cluster, cluster.env().bucket().orElseThrow(), context.world(), cluster.machines());
+        var load = new RemoteLoad(context, checker, operator, nextHost());
+        remote = Optional.of(load);
+        return load;
+    }
+
+    Optional<RemoteLoad> remote() {
+        return remote;
     }
 
     private int nextHost() {

@@ -5,6 +5,7 @@ import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.sim.bucket.SimulatedBucket;
 import io.flotilla.sim.check.ChangeCollector;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.ControllerView;
@@ -55,7 +56,8 @@ final class Cluster implements ClusterView, ControllerView {
                 new Environment.Network(links, new Wire(world, links), new AtomicReference<>()),
                 new Environment.Metadata(log, history, featureLevel),
                 settings,
-                new Environment.Watch(observers, changeCollector, violations));
+                new Environment.Watch(observers, changeCollector, violations),
+                Workload.isRemote(world.seed()) ? Optional.of(new SimulatedBucket(world)) : Optional.empty());
         settings.nodes().forEach(id -> nodes.add(new Node(env, id)));
     }
 
@@ -91,6 +93,12 @@ final class Cluster implements ClusterView, ControllerView {
             long believed = replica.log().map(PartitionLog::logEnd).orElse(Long.MAX_VALUE);
             return replica.stored().end()
                     >= Math.max(believed, histories.of(partition).trueHighWatermark());
+        }
+
+        /** Only runs with a bucket lose records of a synced topic, whose leader can stop without counting as a loss. */
+        @Override
+        public boolean awaitsLeader(PartitionId partition) {
+            return env.bucket().isPresent() && replicas(partition).stream().noneMatch(ReplicaView::leadsByController);
         }
 
         @Override

@@ -15,6 +15,8 @@ import io.flotilla.sim.invariant.Liveness;
 import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.queue.Queues;
+import io.flotilla.sim.remote.RemoteChecker;
+import io.flotilla.sim.remote.RemoteLoad;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.upgrade.Upgrade;
 import io.flotilla.sim.world.World;
@@ -87,6 +89,7 @@ final class Convergence {
         }
         clients.transactions().ifPresent(this::await);
         clients.mirror().ifPresent(this::await);
+        clients.remote().map(RemoteLoad::checker).ifPresent(this::await);
         clients.writeFinalRecords(names(liveness.expected(cluster)));
         await("Acknowledged", FINAL_RECORDS_NANOS_MAX, clients::unacknowledged);
         clients.queues().ifPresent(this::await);
@@ -159,6 +162,19 @@ final class Convergence {
                 () -> mirror.isPromoted() ? Optional.empty() : Optional.of("the topic is not promoted"));
         passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
         await("Acknowledged", FINAL_RECORDS_NANOS_MAX, mirror.writeFinalRecords(liveness.expected(cluster)));
+    }
+
+    /**
+     * Unless a partition is allowed to be offline, uploads and checkpoints must resume, and garbage must be deleted.
+     */
+    private void await(RemoteChecker remote) {
+        Supplier<Optional<String>> unsaved = remote.expectUploads();
+        Supplier<Optional<String>> undeleted = remote.expectDeletions();
+        await(
+                "UploadsResume",
+                DRAIN_NANOS_MAX,
+                () -> unsaved.get().filter(missing -> isAvailable() && !transactionsMayHang));
+        await("GarbageDeleted", DRAIN_NANOS_MAX, () -> undeleted.get().filter(missing -> isAvailable()));
     }
 
     private boolean isAvailable() {

@@ -47,7 +47,8 @@ final class FinalReading implements RunObserver {
     public void skipped(PartitionId partition, int server, long from, long to) {
         observer.skipped(partition, server, from, to);
         Long due = next.get(partition);
-        if (due != null && !histories.of(partition).transactions().isEmpty()) {
+        PartitionHistory history = histories.of(partition); // after a reset, it lacks the uploaded batches
+        if (due != null && (!history.transactions().isEmpty() || from < history.uploadedEnd())) {
             verifyNext(partition, due, Math.max(from, due));
             next.put(partition, to);
         }

@@ -15,18 +15,18 @@ final class HealedNodes {
 
     private final Cluster cluster;
     private final int topics;
-    private final boolean recreating;
+    private final boolean needsAll;
 
     /**
      * All nodes are healed if a topic is missing or being recreated, because creating it may need every node.
      *
      * @param topics the number of topics that should exist
-     * @param recreating whether a topic is being recreated
+     * @param needsAll whether a topic is being recreated, or the final checks need every partition
      */
-    HealedNodes(Cluster cluster, int topics, boolean recreating) {
+    HealedNodes(Cluster cluster, int topics, boolean needsAll) {
         this.cluster = cluster;
         this.topics = topics;
-        this.recreating = recreating;
+        this.needsAll = needsAll;
     }
 
     List<Integer> drawn(Random random) {
@@ -34,7 +34,7 @@ final class HealedNodes {
         int missing = all.get(random.nextInt(all.size()));
         boolean possible = random.nextInt(ALL_BUT_ONE_IN) == 0
                 && cluster.image().topics().byName().size() == topics
-                && !recreating
+                && !needsAll
                 && cluster.partitions().stream().allMatch(partition -> goesWithout(missing, partition));
         return possible ? all.stream().filter(id -> id != missing).toList() : all;
     }

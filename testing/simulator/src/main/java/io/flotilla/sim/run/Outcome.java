@@ -3,6 +3,7 @@ package io.flotilla.sim.run;
 import io.flotilla.sim.check.Violation;
 import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.queue.Queues;
+import io.flotilla.sim.remote.RemoteChecker;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.Map;
 import java.util.Optional;
@@ -68,9 +69,12 @@ public record Outcome(
                 && counts.getOrDefault(PROMISED, 0L) > 0
                 && counts.getOrDefault(LEADER_CHANGES_UNDER_FAULTS, 0L) >= LEADER_CHANGES_MIN
                 && counts.getOrDefault(Transactions.COMMITTED, TRANSACTIONS_MIN)
-                        >= (counts.containsKey(Queues.ACCEPTED) ? TRANSACTIONS_MIN / 2 : TRANSACTIONS_MIN)
+                        >= (counts.containsKey(Queues.ACCEPTED) || Workload.isRemote(seed)
+                                ? TRANSACTIONS_MIN / 2
+                                : TRANSACTIONS_MIN)
                 && counts.getOrDefault(Queues.ACCEPTED, ACCEPTED_MIN) >= ACCEPTED_MIN
                 && counts.getOrDefault(SimulatedKv.TRANSACTIONS, ACCEPTED_MIN) >= ACCEPTED_MIN
+                && RemoteChecker.isNonVacuous(counts)
                 && faults.size() >= FAULT_KINDS_MIN;
     }
 }

@@ -26,6 +26,8 @@ import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
 import io.flotilla.sim.queue.QueueChecker;
 import io.flotilla.sim.queue.Queues;
+import io.flotilla.sim.remote.RemoteChecker;
+import io.flotilla.sim.remote.RemoteLoad;
 import io.flotilla.sim.transaction.TransactionChecker;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.upgrade.LevelEnforced;
@@ -147,12 +149,11 @@ public final class Simulation {
                         .filter(each -> workload.grouped())
                         .map(each -> new Groups(context, each, workload.stubs())),
                 gateway,
-                transactionChecker.map(each -> new Transactions(context, each, !workload.queues())),
+                transactionChecker.map(each -> new Transactions(context, each, !workload.isDense())),
                 workload.queues() ? Optional.of(queues(context)) : Optional.empty(),
                 workload.kv() ? Optional.of(new SimulatedKv(context, cluster)) : Optional.empty(),
                 mirror.map(factory -> factory.create(context, cluster, operator)));
-        clients.mirror().ifPresent(load -> predicates.add(load.invariant()));
-        clients.kv().ifPresent(kv -> predicates.add(0, kv));
+        addLoads();
         this.staleCoordinator = groupChecker
                 .filter(each -> workload.stale())
                 .map(each -> new StaleCoordinator(
@@ -165,6 +166,16 @@ public final class Simulation {
                 ? Optional.of(new Upgrade(context, cluster, swarm, counts::add))
                 : Optional.empty();
         checkLevels(initialLevel);
+    }
+
+    private void addLoads() {
+        clients.mirror().ifPresent(load -> predicates.add(load.invariant()));
+        clients.kv().ifPresent(kv -> predicates.add(0, kv));
+        if (workload.remote()) {
+            RemoteChecker checker = clients.addRemote(cluster, operator).checker();
+            predicates.add(0, checker);
+            cluster.observers().add(checker);
+        }
     }
 
     private NodeSettings drawSettings(Random random) {
@@ -283,6 +294,7 @@ public final class Simulation {
         clients.queues().ifPresent(queues -> queues.count(counts::set));
         clients.kv().ifPresent(kv -> kv.count(counts::set));
         clients.mirror().ifPresent(mirror -> mirror.count(counts::set));
+        clients.remote().ifPresent(remote -> remote.checker().count(counts::set));
         counts.set("partitions given up", cluster.budget().suspensions());
         return new Outcome(
                 seed,
@@ -343,7 +355,9 @@ public final class Simulation {
         clients.groups().ifPresent(Groups::heal);
         clients.transactions().ifPresent(Transactions::heal);
         clients.queues().ifPresent(Queues::heal);
-        List<Integer> core = new HealedNodes(cluster, topics, operator.isRecreating()).drawn(world.random("core"));
+        clients.remote().ifPresent(RemoteLoad::heal);
+        List<Integer> core = new HealedNodes(cluster, topics, operator.isRecreating() || workload.remote())
+                .drawn(world.random("core"));
         repair(core);
         return core;
     }

@@ -24,6 +24,7 @@ import java.util.Random;
  * @param jobs whether its share group is that of a queue
  * @param kv whether it has clients of the key-value store
  * @param mirror whether it mirrors a topic of another cluster
+ * @param remote whether it has an object store, and tiers its topics
  * @param internalPartitions of each internal topic
  */
 public record Workload(
@@ -36,6 +37,7 @@ public record Workload(
         boolean jobs,
         boolean kv,
         boolean mirror,
+        boolean remote,
         int internalPartitions) {
     /** The million seeds from this one have share groups on ordinary topics, and no other seed has. */
     private static final long FIRST_QUEUE_SEED = 1_000_000;
@@ -49,13 +51,18 @@ public record Workload(
     /** The same for a mirror. */
     private static final long FIRST_MIRROR_SEED = 4_000_000;
 
+    /** The same for remote storage. */
+    private static final long FIRST_REMOTE_SEED = 5_000_000;
+
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
 
     /** Runs with groups or stubs have no transactions, because their checks expect a record at every offset. */
     static Workload of(World world) {
         Random groups = world.random("grouped");
-        if (world.seed() / FIRST_QUEUE_SEED == 1) {
+        if (isRemote(world.seed())) {
+            return drawRemote(groups);
+        } else if (world.seed() / FIRST_QUEUE_SEED == 1) {
             return new Workload(
                     false,
                     groups.nextInt(4) == 0,
@@ -66,13 +73,15 @@ public record Workload(
                     false,
                     false,
                     false,
+                    false,
                     1 + groups.nextInt(2));
         } else if (world.seed() / FIRST_QUEUE_SEED == 2) {
-            return new Workload(false, false, false, false, false, false, false, true, false, 1);
+            return new Workload(false, false, false, false, false, false, false, true, false, false, 1);
         } else if (world.seed() / FIRST_QUEUE_SEED == 4) {
-            return new Workload(false, false, false, false, false, false, false, false, true, 1);
+            return new Workload(false, false, false, false, false, false, false, false, true, false, 1);
         } else if (world.seed() / FIRST_QUEUE_SEED == 3) {
-            return new Workload(false, false, false, false, false, true, true, false, false, 1 + groups.nextInt(2));
+            return new Workload(
+                    false, false, false, false, false, true, true, false, false, false, 1 + groups.nextInt(2));
         }
         boolean grouped = groups.nextBoolean();
         boolean compacted = !grouped && world.random("compacted").nextInt(COMPACTED_ONE_IN) == 0;
@@ -82,7 +91,28 @@ public record Workload(
         boolean transactional = !grouped && !stale && !stubs && transactions.nextInt(5) > 0;
         compacted |= transactional && transactions.nextInt(COMPACTED_ONE_IN) == 0;
         return new Workload(
-                grouped, compacted, stale, stubs, transactional, false, false, false, false, 1 + groups.nextInt(2));
+                grouped,
+                compacted,
+                stale,
+                stubs,
+                transactional,
+                false,
+                false,
+                false,
+                false,
+                false,
+                1 + groups.nextInt(2));
+    }
+
+    private static Workload drawRemote(Random random) {
+        boolean transactional = random.nextInt(3) > 0;
+        boolean grouped = !transactional && random.nextBoolean();
+        boolean compacted = !grouped && random.nextBoolean();
+        return new Workload(grouped, compacted, false, grouped, transactional, false, false, false, false, true, 1);
+    }
+
+    static boolean isRemote(long seed) {
+        return withRemote(seed) == seed;
     }
 
     public static Workload of(long seed) {
@@ -109,14 +139,21 @@ public record Workload(
         return FIRST_MIRROR_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
     }
 
+    /** As {@link #withQueues}, for {@code --remote}. */
+    public static long withRemote(long seed) {
+        return FIRST_REMOTE_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
+    }
+
     /** Whether many small batches make each check expensive, so that the run is shorter and its producer slower. */
     boolean isDense() {
-        return queues || kv || mirror;
+        return queues || kv || mirror || remote;
     }
 
     Swarm.Focus focus() {
         if (kv) {
             return Swarm.Focus.KV;
+        } else if (remote) {
+            return Swarm.Focus.REMOTE;
         }
         return queues ? Swarm.Focus.QUEUES : transactional ? Swarm.Focus.TRANSACTIONS : Swarm.Focus.NONE;
     }
@@ -124,7 +161,8 @@ public record Workload(
     NodeSettings applyTo(NodeSettings settings) {
         NodeSettings coordinating = internalTopics() > 0 ? settings.withGroups(internalPartitions) : settings;
         NodeSettings cleaning = compacted || jobs ? coordinating.withCleaning() : coordinating;
-        if (isDense()) { // each acknowledgement or change is a batch, and the checks take longer with every file
+        if (isDense()
+                && !remote) { // each acknowledgement or change is a batch, and the checks take longer with every file
             return cleaning.withLargerSegments();
         }
         // Markers must become removable while a replica is down.
@@ -146,6 +184,14 @@ public record Workload(
             return List.of(new TopicPlan("topic0", 1, 3, 2, Durability.SYNCED));
         }
         List<TopicPlan> drawn = TopicPlan.drawn(random, nodes);
+        if (remote) {
+            TopicPlan any = drawn.get(0);
+            TopicPlan second = random.nextInt(3) == 0
+                    ? TopicPlan.UNCLEAN
+                    : new TopicPlan("topic1", 1, any.replicas(), any.minIsr(), any.durability());
+            var first = new TopicPlan("topic0", any.partitions(), 3, 2, Durability.SYNCED);
+            return compacted ? TopicPlan.withACompacted(List.of(first, second, first)) : List.of(first, second);
+        }
         List<TopicPlan> plans = new ArrayList<>(compacted ? TopicPlan.withACompacted(drawn) : drawn);
         if (queues) { // little can be checked of a partition that has been allowed to lose records
             TopicPlan first = plans.get(0);

@@ -143,6 +143,11 @@ class SimulationTest {
     }
 
     @Test
+    void remoteStorageIsDeterministic() {
+        assertThat(run(Workload.withRemote(1))).isEqualTo(run(Workload.withRemote(1)));
+    }
+
+    @Test
     void anUpgradeEnablesTheStoreAndIsDeterministic() {
         var outcome = run(Workload.withKv(810));
 

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  *
  * <p>{@code predicate: none} marks a bug that no invariant sees, so its test runs even with {@code --simulate}. A test
  * is in the module of the first hunk, or in the simulator's. The workloads are compaction, gateway, groups, jobs, kv,
- * queues, stale-coordinator and transactions.
+ * queues, remote, stale-coordinator and transactions.
  *
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
@@ -35,8 +35,8 @@ record Mutant(
         String test,
         List<Edit> edits) {
     private static final List<String> HEADERS = List.of("bug", "rule", "predicate", "workload", "fault", "test");
-    private static final List<String> WORKLOADS =
-            List.of("compaction", "gateway", "groups", "jobs", "kv", "queues", "stale-coordinator", "transactions");
+    private static final List<String> WORKLOADS = List.of(
+            "compaction", "gateway", "groups", "jobs", "kv", "queues", "remote", "stale-coordinator", "transactions");
 
     /** Enough seeds to contain every kind of fault that a workload can have. */
     private static final int SAMPLE_SEEDS = 200;
@@ -155,6 +155,7 @@ record Mutant(
             case "jobs" -> all.map(Workload::withJobs);
             case "kv" -> all.map(Workload::withKv);
             case "queues" -> all.map(Workload::withQueues);
+            case "remote" -> all.map(Workload::withRemote);
             case "stale-coordinator" -> all.filter(seed -> Workload.of(seed).stale());
             case "transactions" -> all.filter(seed -> Workload.of(seed).transactional());
             default -> all;

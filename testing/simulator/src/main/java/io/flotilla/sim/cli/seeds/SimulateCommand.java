@@ -71,6 +71,9 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--jobs", description = "run the seeds with a queue, which are those from 3000000")
     private boolean jobs;
 
+    @Option(names = "--remote", description = "run the seeds with remote storage, which are those from 5000000")
+    private boolean remote;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
@@ -78,6 +81,7 @@ public final class SimulateCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "--seeds " + seeds + ": must be at least 1");
         }
         from = queues ? Workload.withQueues(from) : kv ? Workload.withKv(from) : jobs ? Workload.withJobs(from) : from;
+        from = remote ? Workload.withRemote(from) : from;
         if (trace) {
             return traced(out);
         }

@@ -1,0 +1,107 @@
+package io.flotilla.sim.remote;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.ManifestId;
+import io.flotilla.proto.internal.v1.ManifestKey;
+import io.flotilla.proto.internal.v1.ManifestValue;
+import io.flotilla.proto.internal.v1.RemoteObject;
+import io.flotilla.sim.check.StoredBatch;
+import io.flotilla.sim.node.NodeSettings;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/** The manifests that records of {@code __flotilla_remote} describe, derived independently of the coordinator. */
+final class Manifests {
+    private final Map<ManifestId, Manifest> all = new LinkedHashMap<>();
+
+    static final class Manifest {
+        final PartitionId partition;
+        final long revision;
+        /** By base offset, without the removed ones. */
+        final NavigableMap<Long, RemoteObject> objects = new TreeMap<>();
+
+        long start;
+
+        private Manifest(ManifestId id) {
+            this.partition = new PartitionId(Ids.topic(id.getTopicId()), id.getPartition());
+            this.revision = id.getTieredRevision();
+        }
+
+        long end() {
+            return objects.isEmpty()
+                    ? start
+                    : Math.max(start, objects.lastEntry().getValue().getNextOffset());
+        }
+
+        String key(RemoteObject object) {
+            return ObjectKeys.of(NodeSettings.CLUSTER_ID, partition, object);
+        }
+
+        /** False once the topic is deleted, or its tiering disabled. */
+        boolean isLive(MetadataImage image) {
+            return image.topics()
+                    .withId(partition.topic())
+                    .filter(topic -> topic.tiering().revision() == revision)
+                    .isPresent();
+        }
+    }
+
+    /** @param before sees each new header or object before it is applied */
+    void apply(StoredBatch batch, BiConsumer<Manifest, ManifestValue> before) {
+        RecordReader records = RecordReader.of(batch.view());
+        while (records.next()) {
+            try {
+                byte[] value = records.valueBytes();
+                ManifestKey key = ManifestKey.parseFrom(records.keyBytes());
+                if (key.hasId()) {
+                    apply(
+                            key,
+                            value == null ? ManifestValue.getDefaultInstance() : ManifestValue.parseFrom(value),
+                            before);
+                }
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalStateException("invalid manifest record in " + batch, e);
+            }
+        }
+    }
+
+    private void apply(ManifestKey key, ManifestValue value, BiConsumer<Manifest, ManifestValue> before) {
+        Manifest manifest = all.computeIfAbsent(key.getId(), Manifest::new);
+        if (value.hasHeader()) {
+            before.accept(manifest, value);
+            manifest.start = value.getHeader().getStartOffset();
+        } else if (value.hasObject() && !value.hasRemovedAtCheckpoint()) {
+            before.accept(manifest, value);
+            manifest.objects.put(key.getBaseOffset(), value.getObject());
+        } else if (key.hasBaseOffset()) {
+            manifest.objects.remove(key.getBaseOffset());
+        }
+    }
+
+    Stream<Manifest> all() {
+        return all.values().stream();
+    }
+
+    Optional<Manifest> of(PartitionId partition, MetadataImage image) {
+        return all().filter(manifest -> manifest.partition.equals(partition) && manifest.isLive(image))
+                .findFirst();
+    }
+
+    /** The objects that a cluster with this metadata may read. */
+    Stream<String> keys(MetadataImage image) {
+        return all().filter(manifest -> manifest.isLive(image))
+                .flatMap(manifest -> manifest.objects.values().stream()
+                        .filter(object -> object.getNextOffset() > manifest.start)
+                        .map(manifest::key));
+    }
+}
