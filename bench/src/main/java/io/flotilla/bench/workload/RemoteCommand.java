@@ -39,14 +39,14 @@ public final class RemoteCommand implements Callable<Integer> {
     private static final int NODES = 3;
     private static final String TOPIC = Topics.NAME + 0;
     private static final int RECORDS_PER_MIB = 1024;
+    private static final int WARM_UP_PASSES = 5;
     private static final int SEGMENT_BYTES = 64 << 20;
     private static final Duration WAIT_MAX = Duration.ofMinutes(3);
     private static final List<String> TIERED = List.of("remote.storage.enable=true", "local.retention.bytes=1");
 
     /** Short timers, and a cache that is smaller than the history, so that every pass is cold. */
-    private static final List<String> NODE_CONFIG = List.of(
+    private static final List<String> REMOTE_CONFIG = List.of(
             "remote.log.manager.task.interval.ms=1000",
-            "log.retention.check.interval.ms=1000",
             "backup.interval.ms=10000",
             "remote.storage.cache.bytes=" + (256 << 20));
 
@@ -130,7 +130,10 @@ public final class RemoteCommand implements Callable<Integer> {
     }
 
     private static void start(Cluster cluster, List<String> topicConfigs) throws IOException {
-        cluster.configure(NODE_CONFIG);
+        cluster.configure(List.of("log.retention.check.interval.ms=1000"));
+        if (topicConfigs.equals(TIERED)) {
+            cluster.configure(REMOTE_CONFIG);
+        }
         cluster.reuseDrivers();
         cluster.useSyncedTopics(true);
         cluster.start();
@@ -158,7 +161,7 @@ public final class RemoteCommand implements Callable<Integer> {
                 () -> cluster.segments(TOPIC).size() <= NODES);
     }
 
-    /** Stops two segments before the end, so that no record is local. The first pass warms up. */
+    /** Stops two segments before the end, so that no record is local. */
     private void read(Cluster cluster, Bucket bucket, List<String> objects) throws IOException {
         int mib = historyMib - (2 * SEGMENT_BYTES >> 20);
         try (Driver consumer = cluster.launch(
@@ -168,7 +171,9 @@ public final class RemoteCommand implements Callable<Integer> {
                 "--topic=" + Topics.NAME,
                 "--consumers=1",
                 "--records=" + mib * RECORDS_PER_MIB)) {
-            consumer.request("read");
+            for (int pass = 0; pass < WARM_UP_PASSES; pass++) {
+                consumer.request("read");
+            }
             for (int delayMs : List.of(50, 0)) {
                 bucket.setDelay(Duration.ofMillis(delayMs));
                 long beganNanos = clock.nanos();
