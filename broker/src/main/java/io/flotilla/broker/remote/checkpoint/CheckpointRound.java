@@ -154,9 +154,7 @@ final class CheckpointRound {
                 if (!state.hasLeader()
                         || state.leaderEpoch() != topic.partitions().get(number).leaderEpoch()) {
                     throw failure("partition " + topic.name() + "-" + number
-                            + (state.hasLeader()
-                                    ? " has a new leader"
-                                    : " is offline; recover it, or delete its topic"));
+                            + (state.hasLeader() ? " has a new leader" : " is offline; see docs/operate/recovery.md"));
                 }
             }
         }
