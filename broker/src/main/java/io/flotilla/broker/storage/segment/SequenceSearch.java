@@ -25,6 +25,8 @@ public final class SequenceSearch {
     /** Whether the last probe skipped offsets whose batches retention or compaction had removed. */
     private boolean passedRemoved;
 
+    private boolean endedAtStart;
+
     /** Why a search found no batch. */
     public enum Missing implements Result {
         NEVER_STORED,
@@ -54,12 +56,18 @@ public final class SequenceSearch {
      */
     public Result run(long baseOffsetMax) {
         Result result = search(baseOffsetMax);
-        if (result != Missing.NEVER_STORED) {
-            return result;
-        }
-        // Verify before reporting absence, as the client will resend: only the full CRC covers the producer fields.
+        return result == Missing.NEVER_STORED ? runVerified(baseOffsetMax) : result;
+    }
+
+    /** Needed before reporting absence, as the client will resend: only the full CRC covers the producer fields. */
+    public Result runVerified(long baseOffsetMax) {
         verifying = true;
         return search(baseOffsetMax);
+    }
+
+    /** Whether the last run found that the batch can only be below the view's start. */
+    public boolean endedAtStart() {
+        return endedAtStart;
     }
 
     private boolean isWithinLimits() {
@@ -68,6 +76,7 @@ public final class SequenceSearch {
 
     private Result search(long baseOffsetMax) {
         headersLeft = headersMax;
+        endedAtStart = false;
         long low = view.logStart();
         long high = baseOffsetMax + 1;
         boolean removedBelow = low > 0;
@@ -90,6 +99,7 @@ public final class SequenceSearch {
         if (!view.isCurrent()) {
             throw new LogTruncatedException();
         }
+        endedAtStart = removedBelow && !removedAbove;
         return removedBelow || removedAbove ? Missing.POSSIBLY_REMOVED : Missing.NEVER_STORED;
     }
 

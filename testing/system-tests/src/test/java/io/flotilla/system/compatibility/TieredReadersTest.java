@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.proto.v1.CreateProducerTokenRequest;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.system.compatibility.MixedWriter.Written;
 import io.flotilla.system.support.InProcessCluster;
@@ -25,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.function.LongFunction;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Uuid;
@@ -202,6 +205,34 @@ class TieredReadersTest {
                                 : Errors.forCode(data.errorCode()).name())
                         .toList()
                         .equals(List.of("KAFKA_STORAGE_ERROR", "records", "records")));
+    }
+
+    @Test
+    void aResentPublishIsComparedWithItsRemoteOriginal() {
+        createTopic("resent");
+        try (var stub = new StubClient(cluster.address(1))) {
+            String token = stub.streams()
+                    .createProducerToken(CreateProducerTokenRequest.newBuilder()
+                            .setTopic("resent")
+                            .build())
+                    .getProducerToken();
+            LongFunction<PublishResponse> publish = sequence -> stub.streams()
+                    .publish(PublishRequest.newBuilder()
+                            .setTopic("resent")
+                            .setProducerToken(token)
+                            .setSequence(sequence)
+                            .addRecords(
+                                    StubQueue.record("x".repeat(1_100)).setTimestampMs(HOUR_AGO_MS + 1_000 * sequence))
+                            .build());
+            for (long sequence = 0; sequence < 20; sequence += 2) {
+                assertThat(publish.apply(sequence).hasError()).isFalse();
+            }
+            awaitLocalStart("resent", 9);
+
+            assertThat(publish.apply(2).getResults(0))
+                    .matches(result -> result.getDuplicate() && result.getOffset() == 1);
+            assertThatThrownBy(() -> publish.apply(3)).hasMessageContaining("never stored");
+        }
     }
 
     private static void createTopic(String topic) {

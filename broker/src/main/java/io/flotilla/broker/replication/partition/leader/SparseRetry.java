@@ -7,6 +7,8 @@ import io.flotilla.broker.replication.partition.context.PartitionContext;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendRequest;
 import io.flotilla.broker.replication.partition.request.AppendResult;
+import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.RemoteReader;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.broker.storage.segment.LogTruncatedException;
@@ -31,10 +33,12 @@ import java.util.concurrent.RejectedExecutionException;
  */
 final class SparseRetry implements AppendCallback {
     private static final int HEADERS_MAX = 100_000;
+    private static final int REMOTE_CHUNKS_MAX = 256;
 
     private final PartitionContext context;
     private final AppendRequest request;
     private final AppendCallback callback;
+    private int remoteChunks;
 
     SparseRetry(PartitionContext context, AppendRequest request, AppendCallback callback) {
         this.context = context;
@@ -49,11 +53,18 @@ final class SparseRetry implements AppendCallback {
             onFailed(FlotillaError.unknown(ErrorCode.KAFKA_STORAGE_ERROR, "the log is corrupt and cannot be searched"));
             return;
         }
+        long end = committed.baseOffset() + 1;
+        var log = new CommittedLog(view, end, end, committed.leaderEpoch(), context.tiered());
+        startLookUp(log, view, committed);
+    }
+
+    /** @param view the local log, or a chunk of the remote one */
+    private void startLookUp(CommittedLog log, LogView view, AppendResult committed) {
         try {
             context.services()
                     .readers()
                     .executor(view, view.logStart(), ReadClass.LOOKUP)
-                    .execute(() -> lookUp(view, committed));
+                    .execute(() -> lookUp(log, view, committed));
         } catch (RejectedExecutionException e) {
             onFailed(FlotillaError.unknown(ErrorCode.LEADER_NOT_AVAILABLE, "the broker is shutting down"));
         }
@@ -64,10 +75,20 @@ final class SparseRetry implements AppendCallback {
         request.reject(callback, error);
     }
 
-    private void lookUp(LogView view, AppendResult committed) {
+    private void lookUp(CommittedLog log, LogView view, AppendResult committed) {
         BatchView stored;
         try {
-            stored = findOriginal(view, committed.baseOffset());
+            if (request.context().expired(context.nowNanos())) {
+                throw context.errors().expired().exception();
+            }
+            SequenceSearch search = search(view);
+            SequenceSearch.Result result = search.run(Math.min(committed.baseOffset(), view.logEnd() - 1));
+            long below = Math.min(committed.baseOffset(), view.logStart() - 1);
+            if (search.endedAtStart() && log.isRemote(below)) {
+                lookUpRemote(log, below, committed);
+                return;
+            }
+            stored = original(confirm(log, result, committed.baseOffset()));
         } catch (FlotillaException e) {
             onFailed(e.error());
             return;
@@ -87,13 +108,48 @@ final class SparseRetry implements AppendCallback {
                 true));
     }
 
-    private BatchView findOriginal(LogView view, long baseOffsetMax) {
-        if (request.context().expired(context.nowNanos())) {
-            throw context.errors().expired().exception();
+    private void lookUpRemote(CommittedLog log, long offset, AppendResult committed) {
+        if (++remoteChunks > REMOTE_CHUNKS_MAX) {
+            throw unverifiable("the search reached its limit of " + REMOTE_CHUNKS_MAX + " remote chunks")
+                    .exception();
         }
-        BatchView retry = BatchView.at(request.batches(), request.batches().position());
-        SequenceSearch.Result result =
-                new SequenceSearch(view, retry.producerId(), SparseSequence.of(retry), HEADERS_MAX).run(baseOffsetMax);
+        var unused = log.at(offset).whenComplete((chunk, failure) -> {
+            if (failure == null) {
+                startLookUp(log, chunk.view(), committed);
+            } else {
+                onFailed(FlotillaError.unknown(
+                        ErrorCode.KAFKA_STORAGE_ERROR,
+                        RemoteReader.errorOf(failure).message()));
+            }
+        });
+    }
+
+    /** Checks that a batch is missing from a tiered log. Chunks were verified when they were downloaded. */
+    private SequenceSearch.Result confirm(CommittedLog log, SequenceSearch.Result result, long baseOffsetMax) {
+        SequenceSearch.Result confirmed = result;
+        if (result == SequenceSearch.Missing.NEVER_STORED && remoteChunks > 0) {
+            SequenceSearch local = search(log.view());
+            SequenceSearch.Result verified = local.runVerified(baseOffsetMax);
+            confirmed = local.endedAtStart() ? result : verified;
+        }
+        if (confirmed == SequenceSearch.Missing.POSSIBLY_REMOVED
+                && log.tiered().isTiered()
+                && context.log().view().logStart() > log.view().logStart()) {
+            throw new LogTruncatedException(); // a retry finds the deleted segments in remote storage
+        }
+        return confirmed;
+    }
+
+    private BatchView retry() {
+        return BatchView.at(request.batches(), request.batches().position());
+    }
+
+    private SequenceSearch search(LogView view) {
+        return new SequenceSearch(view, retry().producerId(), SparseSequence.of(retry()), HEADERS_MAX);
+    }
+
+    private BatchView original(SequenceSearch.Result result) {
+        BatchView retry = retry();
         if (!(result instanceof SequenceSearch.Found found)) {
             throw error((SequenceSearch.Missing) result).exception();
         }
