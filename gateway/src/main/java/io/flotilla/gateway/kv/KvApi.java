@@ -94,7 +94,7 @@ public final class KvApi {
         this.requests = new MemoryPool(context.budget().limitBytes() / 4, context.budget()::addPooled);
         this.responses = new MemoryPool(context.budget().limitBytes() / 8, context.budget()::addPooled);
         this.idPrefix =
-                Suppliers.memoize(() -> Long.toHexString(context.uuids().get().getLeastSignificantBits()) + "-");
+                Suppliers.memoize(() -> Long.toHexString(context.uuids().get().getLeastSignificantBits()) + "-")::get;
     }
 
     public CompletableFuture<GetResponse> get(GetRequest request, CallContext caller) {

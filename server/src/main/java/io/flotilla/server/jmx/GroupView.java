@@ -13,7 +13,7 @@ final class GroupView {
     private final Supplier<Readings> readings;
 
     GroupView(MetricGroup group) {
-        this.readings = Suppliers.memoizeWithExpiration(() -> read(group), CACHE_TIME);
+        this.readings = Suppliers.memoizeWithExpiration(() -> read(group), CACHE_TIME)::get;
     }
 
     private static Readings read(MetricGroup group) {

@@ -107,8 +107,8 @@ final class WatchDelta {
             if (before.partitions().size() == topic.partitions().size()
                     && before.configs().equals(topic.configs())
                     && before.defaults().equals(topic.defaults())) {
-                partial =
-                        new WatchMessages.Entry(numbers.size(), Suppliers.memoize(() -> encodePartial(topic, numbers)));
+                partial = new WatchMessages.Entry(
+                        numbers.size(), Suppliers.memoize(() -> encodePartial(topic, numbers))::get);
             }
         }
         topics.put(topic.name(), new ChangedTopic(topic, partial));
