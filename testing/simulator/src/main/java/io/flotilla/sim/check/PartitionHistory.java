@@ -22,6 +22,9 @@ public final class PartitionHistory {
     private long uploadedEnd;
     /** For each key, its last offset below a deposed leader's high watermark. Compaction may have relied on it. */
     private final TreeMap<Integer, Long> claimedOffsets = new TreeMap<>();
+
+    /** The key at each of those offsets. Compaction can remove a record before a current leader has committed it. */
+    private final TreeMap<Long, Integer> claimedKeys = new TreeMap<>();
     /**
      * The highest high watermark reported. It exceeds {@code trueHighWatermark} if corruption made committed records
      * unreadable; their keys are then unknown, so any record may have been superseded.
@@ -122,6 +125,10 @@ public final class PartitionHistory {
         }
         if (keyed && (isHidden(offset) || (isBehind() && isOpen(offset)))) {
             return true;
+        }
+        Integer claimedKey = claimedKeys.get(offset);
+        if (offset >= trueHighWatermark && claimedKey != null) {
+            return claimedOffsets.getOrDefault(claimedKey, offset) > offset;
         }
         return committedAt(offset)
                 .filter(batch -> batch.recordAt(offset)
@@ -265,6 +272,7 @@ public final class PartitionHistory {
                 i++) {
             StoredBatch batch = batches.get(i);
             remember(batch, claimedOffsets);
+            batch.records().forEach(record -> claimedKeys.put(record.offset(), record.key()));
             if (batch.isMarker() && batch.marker().commit()) {
                 transactions.openOf(batch.producerId()).forEach(each -> remember(each, claimedOffsets));
             }
