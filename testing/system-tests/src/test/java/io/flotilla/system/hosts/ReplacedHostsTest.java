@@ -4,19 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
+import io.flotilla.broker.remote.catalog.CheckpointKey;
 import io.flotilla.system.hosts.SshHosts.Result;
+import io.flotilla.system.support.RemoteFixture;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A secure cluster keeps its records while each of its nodes is lost and replaced, over real ssh. */
+/** A cluster keeps its records while each of its nodes is lost and replaced, over real ssh. */
 @Tag("process")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ReplacedHostsTest {
     private static final String LATER_HOSTS = "--dir replaced --hosts host2,host3,host4";
 
@@ -65,6 +74,40 @@ class ReplacedHostsTest {
         } finally {
             MoreFiles.deleteRecursively(secrets, RecursiveDeleteOption.ALLOW_INSECURE);
         }
+    }
+
+    @Test
+    @Order(1)
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void allHostsAreLostAndTheClusterIsRestoredFromItsBucket() throws IOException {
+        Path bucket = Files.createTempDirectory(Path.of("/var/tmp"), "flotilla-bucket"); // each host has its own /tmp
+        String options = " --timeout 280 --set backup.interval.ms=2000 --set remote.storage.uri=" + bucket.toUri();
+        String later = "--dir restored --hosts host2,host3,host4";
+        String server = "--bootstrap-server=host2:9092";
+        try {
+            succeeds(script("start-cluster.sh", "--dir restored --hosts host1,host2,host3" + options));
+            succeeds(HOSTS.flotilla("", "kv", server, "put", "/rate", "0.19"));
+            long writtenMs = System.currentTimeMillis();
+            Await.until("a checkpoint is written", Duration.ofMinutes(2), () -> hasCheckpointAfter(bucket, writtenMs));
+            for (int host = 1; host <= 3; host++) {
+                lose(host, "restored");
+            }
+
+            assertThat(succeeds(script("start-cluster.sh", later + " --restore latest" + options)))
+                    .contains("in generation 1", "3 of 3 nodes are serving");
+            assertThat(succeeds(HOSTS.flotilla("", "kv", server, "get", "/rate")))
+                    .contains("0.19");
+            succeeds(HOSTS.flotilla("", "backup", "adopt", server));
+        } finally {
+            script("stop-cluster.sh", "--dir restored --kill --hosts " + HOSTS.names());
+            MoreFiles.deleteRecursively(bucket, RecursiveDeleteOption.ALLOW_INSECURE);
+        }
+    }
+
+    private static boolean hasCheckpointAfter(Path bucket, long timeMs) {
+        return RemoteFixture.objects(bucket, "checkpoints").stream()
+                .flatMap(object -> CheckpointKey.parse(object.toString()).stream())
+                .anyMatch(key -> key.timeMs() > timeMs);
     }
 
     private static void lose(int host, String directory) throws IOException {
