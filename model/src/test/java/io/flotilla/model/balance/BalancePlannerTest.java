@@ -114,7 +114,7 @@ class BalancePlannerTest {
                 .isEmpty();
     }
 
-    /** Prints the planning time for docs/benchmarks.md. */
+    /** Prints the planning time. */
     @EnabledIfSystemProperty(named = "flotilla.balance.large", matches = "true")
     @ParameterizedTest(name = "from {0} to {1} brokers in {2} racks")
     @CsvSource({"3,5,5", "30,42,3", "200,300,4"})
