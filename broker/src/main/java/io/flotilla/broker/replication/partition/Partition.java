@@ -39,6 +39,7 @@ import io.flotilla.broker.replication.partition.request.LogBounds;
 import io.flotilla.broker.replication.partition.request.OffsetSearch;
 import io.flotilla.broker.replication.partition.request.OffsetSearchParams;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.FinishedOffsets;
 import io.flotilla.broker.storage.FlushTask;
 import io.flotilla.broker.storage.PartitionLog;
@@ -179,6 +180,11 @@ public final class Partition implements FollowerPartition {
     /** The current log, which a move to another directory replaces. Only the loop may modify it. */
     public PartitionLog log() {
         return context.log();
+    }
+
+    /** Any thread. */
+    public TieredLog tiered() {
+        return context.tiered();
     }
 
     /** No record below this offset remains, locally or in remote storage; 0 while that is unknown. Any thread. */

@@ -150,6 +150,21 @@ class MirrorAppendTest {
     }
 
     @Test
+    void tailIsFoundInRemoteStorage() {
+        await(append(0, 1));
+        await(append(1, 2));
+        await(logs.append(id, EPOCH, filler(2, 3, 1_000)));
+        await(logs.append(id, EPOCH, filler(3, 4, 1_000)));
+        var history = new RemoteHistory(leader, 3);
+        assertFails(logs.tail(id, EPOCH), ErrorCode.OFFSET_NOT_AVAILABLE);
+
+        history.open(0);
+        assertThat(await(logs.tail(id, EPOCH))).map(MirrorTail::firstOffset).contains(1L);
+        history.open(2);
+        assertThat(await(logs.tail(id, EPOCH))).isEmpty();
+    }
+
+    @Test
     void fillersAmongOldRecordsAffectNeitherRollingNorLookupsNorRetention() {
         await(logs.append(id, EPOCH, filler(0, 5, 1_000)));
         await(append(5, 1));

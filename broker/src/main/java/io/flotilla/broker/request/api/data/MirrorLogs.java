@@ -5,6 +5,7 @@ import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendRequest;
 import io.flotilla.broker.replication.partition.request.AppendResult;
+import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.replication.partition.request.LogBounds;
 import io.flotilla.broker.request.api.CallbackFuture;
@@ -63,12 +64,23 @@ public final class MirrorLogs {
     public CompletableFuture<Optional<MirrorTail>> tail(PartitionId id, int leaderEpoch) {
         return afterAppends(id, leaderEpoch, (partition, bounds) -> {
             LogView view = partition.log().view();
-            return CompletableFuture.supplyAsync(
-                    () -> readTail(view), path.readers().executor(view, view.logStart(), ReadClass.LOOKUP));
+            var whole = new CommittedLog(view, view.logEnd(), view.logEnd(), leaderEpoch, partition.tiered());
+            return findTail(whole, view);
         });
     }
 
-    private static Optional<MirrorTail> readTail(LogView view) {
+    /** Searches a part of the log, and then the remote chunks before it. */
+    private CompletableFuture<Optional<MirrorTail>> findTail(CommittedLog whole, LogView part) {
+        long before = part.logStart() - 1;
+        return CompletableFuture.supplyAsync(
+                        () -> readTail(part, whole.view().logEnd()),
+                        path.readers().executor(part, part.logStart(), ReadClass.LOOKUP))
+                .thenCompose(tail -> tail.isPresent() || !whole.isRemote(before)
+                        ? CompletableFuture.completedFuture(tail)
+                        : whole.at(before).thenCompose(chunk -> findTail(whole, chunk.view())));
+    }
+
+    private static Optional<MirrorTail> readTail(LogView view, long logEnd) {
         for (long end = view.logEnd(); end > view.logStart(); ) {
             try (LogSlice slice = view.read(end - 1, 1, end)) {
                 if (slice == null || slice.isEmpty()) {
@@ -78,7 +90,7 @@ public final class MirrorLogs {
                 VerifiedSlice.copy(slice, bytes);
                 BatchView batch = BatchView.at(bytes, 0);
                 if (batch.recordCount() > 0) {
-                    return Optional.of(DecompressionLimit.run(batch, () -> new MirrorTail(batch, view.logEnd())));
+                    return Optional.of(DecompressionLimit.run(batch, () -> new MirrorTail(batch, logEnd)));
                 }
                 end = batch.baseOffset();
             } catch (LogTruncatedException | CorruptLogException | DiskException e) {
