@@ -185,7 +185,8 @@ final class AdminMessages {
                                 replica.getDurableEndOffset(),
                                 replica.getDamage(),
                                 replica.getIsFuture(),
-                                replica.getOffsetLag()))
+                                replica.getOffsetLag(),
+                                replica.getRemote().getSizeBytes()))
                         .toList(),
                 scrub(message.getScrub()));
     }

@@ -32,6 +32,7 @@ public record LogDirDescription(
      * @param damage describes a corrupt or missing log; empty if the log is healthy
      * @param future whether it is a future replica, which will replace the current log in another directory
      * @param offsetLag how many offsets a future replica lags behind the current log
+     * @param remoteBytes the partition's size in remote storage; 0 except on the leader of a tiered partition
      */
     public record ReplicaDescription(
             String topic,
@@ -42,7 +43,22 @@ public record LogDirDescription(
             long durableEnd,
             String damage,
             boolean future,
-            long offsetLag) {}
+            long offsetLag,
+            long remoteBytes) {
+        /** A replica without remote records. */
+        public ReplicaDescription(
+                String topic,
+                int partition,
+                long sizeBytes,
+                long logStart,
+                long logEnd,
+                long durableEnd,
+                String damage,
+                boolean future,
+                long offsetLag) {
+            this(topic, partition, sizeBytes, logStart, logEnd, durableEnd, damage, future, offsetLag, 0);
+        }
+    }
 
     /**
      * Results of scrubbing (periodically rereading) a directory's logs since the broker started.
