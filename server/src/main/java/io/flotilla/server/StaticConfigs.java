@@ -27,6 +27,8 @@ final class StaticConfigs implements MetadataListener {
     private static final List<String> LOCAL = List.of(
             BrokerConfigKey.MESSAGE_MAX_BYTES.key(),
             BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_TYPE.key(),
+            BrokerConfigKey.LOG_LOCAL_RETENTION_MS.key(),
+            BrokerConfigKey.LOG_LOCAL_RETENTION_BYTES.key(),
             BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key());
 
     private final int nodeId;

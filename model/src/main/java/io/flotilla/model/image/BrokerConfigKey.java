@@ -56,6 +56,8 @@ public enum BrokerConfigKey {
     LOG_ROLL_MS("log.roll.ms", TopicConfigKey.SEGMENT_MS),
     LOG_RETENTION_MS("log.retention.ms", TopicConfigKey.RETENTION_MS),
     LOG_RETENTION_BYTES("log.retention.bytes", TopicConfigKey.RETENTION_BYTES),
+    LOG_LOCAL_RETENTION_MS("log.local.retention.ms", TopicConfigKey.LOCAL_RETENTION_MS),
+    LOG_LOCAL_RETENTION_BYTES("log.local.retention.bytes", TopicConfigKey.LOCAL_RETENTION_BYTES),
     LOG_SEGMENT_DELETE_DELAY_MS("log.segment.delete.delay.ms", TopicConfigKey.FILE_DELETE_DELAY_MS),
     LOG_CLEANUP_POLICY("log.cleanup.policy", TopicConfigKey.CLEANUP_POLICY),
     LOG_CLEANER_MIN_CLEANABLE_RATIO("log.cleaner.min.cleanable.ratio", TopicConfigKey.MIN_CLEANABLE_DIRTY_RATIO),

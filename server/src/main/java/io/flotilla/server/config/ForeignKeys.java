@@ -21,6 +21,8 @@ final class ForeignKeys {
             + "|listener\\.name|password\\.encoder)\\..*|super\\.users|allow\\.everyone\\.if\\.no\\.acl\\.found"
             + "|.*\\.policy\\.class\\.name");
 
+    private static final Pattern PLUGIN_ENCRYPTION = Pattern.compile("rsm\\.config\\..*(encrypt|\\bsse\\b|kms).*");
+
     /** Ignored keys, grouped by the reason. */
     private static final Map<String, String> IGNORED = Map.of(
             "Flotilla sizes its own threads, queues and socket buffers",
@@ -85,12 +87,10 @@ final class ForeignKeys {
                 .or(() -> tieringAdvice(key));
     }
 
-    /** What replaces a key of Kafka's tiered storage. A plug-in's own keys may ask for encryption, and stay unknown. */
+    /** What replaces a key of Kafka's tiered storage. */
     static Optional<String> tieringAdvice(String key) {
-        if (key.matches("log\\.local\\.retention\\.(ms|bytes)")) {
-            return Optional.of("set " + key.substring("log.".length()) + " on each tiered topic");
-        }
-        return key.matches("remote\\.(log|fetch|list)\\.[a-z.]+")
+        return key.matches("remote\\.(log|fetch|list)\\.[a-z.]+|(rsm|rlmm)\\.config\\..+")
+                        && !PLUGIN_ENCRYPTION.matcher(key).matches()
                         && ServerKey.named(key).isEmpty()
                 ? Optional.of("remote.storage.uri enables tiered storage, which has no plug-ins or quotas")
                 : Optional.empty();
@@ -98,6 +98,9 @@ final class ForeignKeys {
 
     /** Advice for a rejected key; empty if Kafka does not have it either. */
     static Optional<String> advice(String key) {
+        if (PLUGIN_ENCRYPTION.matcher(key).matches()) {
+            return Optional.of("Flotilla does not encrypt objects; set remote.storage.uri to a bucket that does");
+        }
         if (SECURITY.matcher(key).matches()) {
             return Optional.of("Flotilla does not have it, and never ignores a security setting;"
                     + " docs/operate/security.md lists the supported ones");

@@ -80,6 +80,8 @@ public record LogDefaults(
     private static Stream<Setting> copied(ServerProperties properties) {
         return Stream.of(
                 setting(properties, TopicConfigKey.CLEANUP_POLICY, ServerKey.LOG_CLEANUP_POLICY),
+                setting(properties, TopicConfigKey.LOCAL_RETENTION_MS, ServerKey.LOG_LOCAL_RETENTION_MS),
+                setting(properties, TopicConfigKey.LOCAL_RETENTION_BYTES, ServerKey.LOG_LOCAL_RETENTION_BYTES),
                 setting(
                         properties,
                         TopicConfigKey.MIN_CLEANABLE_DIRTY_RATIO,

@@ -38,6 +38,8 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.LOG_RETENTION_MINUTES,
             ServerKey.LOG_RETENTION_HOURS,
             ServerKey.LOG_RETENTION_BYTES,
+            ServerKey.LOG_LOCAL_RETENTION_MS,
+            ServerKey.LOG_LOCAL_RETENTION_BYTES,
             ServerKey.LOG_RETENTION_CHECK_INTERVAL_MS,
             ServerKey.LOG_SEGMENT_DELETE_DELAY_MS,
             ServerKey.LOG_FREE_BYTES_MIN,

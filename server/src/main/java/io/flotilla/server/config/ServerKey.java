@@ -327,6 +327,8 @@ public enum ServerKey {
             "-1",
             ValueCheck.between(-1, Long.MAX_VALUE),
             "partition size above which the oldest segments are deleted; -1 for no limit"),
+    LOG_LOCAL_RETENTION_MS(BrokerConfigKey.LOG_LOCAL_RETENTION_MS, "default of `local.retention.ms`"),
+    LOG_LOCAL_RETENTION_BYTES(BrokerConfigKey.LOG_LOCAL_RETENTION_BYTES, "default of `local.retention.bytes`"),
     LOG_RETENTION_CHECK_INTERVAL_MS(
             "log.retention.check.interval.ms",
             "300000",

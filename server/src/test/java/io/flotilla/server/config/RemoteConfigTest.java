@@ -80,6 +80,19 @@ class RemoteConfigTest {
         assertThat(config(Map.of("backup.interval.ms", "0")).remote()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"rsm.config.storage.s3.region", "rlmm.config.remote.log.metadata.topic.num.partitions"})
+    void keyOfAPluginIsIgnored(String key) throws ConfigException {
+        assertThat(config(Map.of(key, "1")).remote()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"rsm.config.encryption.enabled", "rsm.config.s3.sse.kms.key.id"})
+    void encryptionByAPluginIsRefused(String key) {
+        assertThatThrownBy(() -> config(Map.of(key, "true")))
+                .hasMessageContainingAll(key, "remote.storage.uri", "does not encrypt");
+    }
+
     @Test
     void migrationNamesWhatReplacesKafkasKeys(@TempDir Path folder) throws Exception {
         Path file = Files.writeString(folder.resolve("server.properties"), """
@@ -89,12 +102,14 @@ class RemoteConfigTest {
                 remote.log.storage.system.enable=true
                 remote.log.manager.task.interval.ms=5000
                 log.local.retention.ms=1000
+                rsm.config.s3.bucket.name=history
                 """);
 
         assertThat(ConfigMigration.migrate(file, ""))
                 .contains(
                         "warning: removed remote.log.storage.system.enable: remote.storage.uri enables",
-                        "warning: removed log.local.retention.ms: set local.retention.ms on each",
+                        "warning: removed rsm.config.s3.bucket.name: remote.storage.uri enables",
+                        "\nlog.local.retention.ms=1000\n",
                         "\nremote.log.manager.task.interval.ms=5000\n");
     }
 }

@@ -1,7 +1,10 @@
 package io.flotilla.broker.request.api.admin;
 
+import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TieringRules;
 import io.flotilla.model.image.TopicConfigKey;
@@ -14,7 +17,12 @@ import java.util.function.Supplier;
 
 /** Checks a tiered topic against this broker's own defaults, which the controller does not know. Thread-safe. */
 record TieringChecks(AdminOperations operations, Supplier<MetadataImage> image) {
+    private static final String RETENTION_KEYS = "log\\.(local\\.)?retention\\.(ms|bytes)";
+
     Optional<FlotillaError> check(ConfigAlteration alteration) {
+        if (alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER) {
+            return checkDefaults(alteration);
+        }
         return image.get()
                 .topics()
                 .named(alteration.getResource().getName())
@@ -40,5 +48,28 @@ record TieringChecks(AdminOperations operations, Supplier<MetadataImage> image) 
                 ? Optional.of("log.cleanup.policy is empty, so set cleanup.policy together with remote.storage.enable")
                 : TieringRules.conflict(effective);
         return conflict.map(message -> FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, message));
+    }
+
+    /** As in Kafka, a dynamic change must not leave the default local retention above the total one. */
+    private Optional<FlotillaError> checkDefaults(ConfigAlteration alteration) {
+        if (alteration.getChangesList().stream()
+                .noneMatch(change -> change.getKey().matches(RETENTION_KEYS))) {
+            return Optional.empty();
+        }
+        BrokerConfigsImage stored = image.get().brokerConfigs();
+        Integer broker = Ints.tryParse(alteration.getResource().getName());
+        Map<String, String> dynamic = new TreeMap<>(broker == null ? Map.of() : stored.of(BrokerConfigsImage.ALL));
+        dynamic.putAll(
+                ConfigConflicts.altered(stored.of(broker == null ? BrokerConfigsImage.ALL : broker), alteration));
+        Map<String, String> defaults = new TreeMap<>();
+        for (var ofFile : operations.describeNewTopic(Map.of(), MetadataImage.EMPTY)) {
+            String key = "log." + ofFile.getKey();
+            String value = dynamic.getOrDefault(key, ofFile.getValue()).strip();
+            if (key.matches(RETENTION_KEYS) && Longs.tryParse(value) != null) {
+                defaults.put(ofFile.getKey(), value);
+            }
+        }
+        return TieringRules.conflict(defaults)
+                .map(message -> FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, "as a default, " + message));
     }
 }
