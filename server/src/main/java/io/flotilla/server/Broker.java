@@ -115,7 +115,7 @@ public final class Broker {
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
         addMetadataListeners();
-        this.remote = base.ports.remote().map(ports -> new RemoteEngine(base, ports, transactions));
+        this.remote = RemoteEngine.assemble(base, transactions);
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
         HealthReporter health =
                 new HealthReporter(probes, logs, () -> engine.fetcher().unreachableBrokers(sessionNanos));
@@ -134,7 +134,7 @@ public final class Broker {
                 new Feed(onFatal));
         base.security.follow(this::currentImage);
         this.services = new BrokerServices(
-                base, engine, groups, transactions, new KvStoreClient(kvRouter, base.clock), watch, rpc);
+                base, engine, groups, transactions, new KvStoreClient(kvRouter, base.clock), watch, rpc, remote);
         base.applied.addListeners(change -> services.gatewayChannels.abortCallsToFenced(
                 change.before().brokers(), change.after().brokers(), config.nodeId()));
         this.mirrorFetchers = mirrorFetchers(base, services.clientPath);

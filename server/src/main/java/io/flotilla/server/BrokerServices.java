@@ -51,6 +51,7 @@ import io.flotilla.server.config.ServerKey;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
 
@@ -90,7 +91,8 @@ final class BrokerServices {
             TransactionEngine transactionEngine,
             KvStoreClient kvStore,
             WatchManager watch,
-            StreamLimits rpc) {
+            StreamLimits rpc,
+            Optional<RemoteEngine> remote) {
         this.ids = base.producerIds::next;
         var lookups =
                 new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(base.forwarder, base.clock));
@@ -122,7 +124,7 @@ final class BrokerServices {
         this.transact = new TransactApi(gateway, transactions);
         this.consume = new ConsumeApi(gateway);
         this.shares = new ShareEngine(base, coordinator, publish);
-        this.admin = adminApi(base);
+        this.admin = adminApi(base, remote);
         this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
 
         this.queueAdmin = new QueueAdminApi(gateway, admin, shares.admin, queues, publish);
@@ -137,7 +139,7 @@ final class BrokerServices {
                 forwardedGroups);
     }
 
-    private AdminApi adminApi(BrokerContext base) {
+    private AdminApi adminApi(BrokerContext base, Optional<RemoteEngine> remote) {
         return new AdminApi(
                 base.forwarder,
                 base.revisions,
@@ -150,7 +152,8 @@ final class BrokerServices {
                 base.ports.lookups(),
                 base.security.authorizer(),
                 shares.admin::topicsOf,
-                shares::toCoordinator);
+                shares::toCoordinator,
+                remote.map(engine -> engine.heartbeats::requireUnused));
     }
 
     private static IsolationDetector isolationDetector(BrokerContext base) {

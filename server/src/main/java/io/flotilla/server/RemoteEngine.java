@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.manifest.CurrentGeneration;
+import io.flotilla.broker.coordinator.manifest.Heartbeats;
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.coordinator.manifest.ObjectCleaner;
 import io.flotilla.broker.coordinator.manifest.PeriodicTask;
@@ -24,6 +25,7 @@ import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.UploadMetrics;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -37,6 +39,7 @@ final class RemoteEngine {
     final ManifestCoordinator manifestCoordinator;
     final ManifestClient manifests;
     final CurrentGeneration generation;
+    final Heartbeats heartbeats;
     final List<MetricGroup> metrics = new ArrayList<>();
 
     private final BrokerContext base;
@@ -46,21 +49,33 @@ final class RemoteEngine {
     private final List<Runnable> onStart = new ArrayList<>();
     private final List<Runnable> onStop = new ArrayList<>();
 
-    RemoteEngine(BrokerContext base, RemotePorts ports, TransactionEngine transactions) {
+    /** Empty without a store. The broker serves manifests even then, because it can lead their shards. */
+    static Optional<RemoteEngine> assemble(BrokerContext base, TransactionEngine transactions) {
+        var hosted = base.coordinators.register(
+                InternalTopic.REMOTE,
+                new InternalTopicCreator.Settings(ManifestCoordinator.SHARDS, 0),
+                runtime -> new ManifestCoordinator(runtime, Runtime.getRuntime().maxMemory() / 8));
+        ManifestClient manifests = ManifestCoordinator.client(hosted.serve(
+                ManifestServiceGrpc.getManifestMethod(), ManifestRequest::getClusterId, ManifestCoordinator::handle));
+        return base.ports.remote().map(ports -> new RemoteEngine(base, ports, hosted, manifests, transactions));
+    }
+
+    private RemoteEngine(
+            BrokerContext base,
+            RemotePorts ports,
+            CoordinatorHost.Hosted<ManifestCoordinator> hosted,
+            ManifestClient manifests,
+            TransactionEngine transactions) {
         this.base = base;
         this.ports = ports;
         if (ports.store() instanceof MetricGroup requests) {
             metrics.add(requests);
         }
 
-        var hosted = base.coordinators.register(
-                InternalTopic.REMOTE,
-                new InternalTopicCreator.Settings(ManifestCoordinator.SHARDS, 0),
-                runtime -> new ManifestCoordinator(runtime, Runtime.getRuntime().maxMemory() / 8));
         this.manifestCoordinator = hosted.coordinator;
-        this.manifests = ManifestCoordinator.client(hosted.serve(
-                ManifestServiceGrpc.getManifestMethod(), ManifestRequest::getClusterId, ManifestCoordinator::handle));
+        this.manifests = manifests;
         this.generation = generation(base, ports, hosted.topicCreator);
+        this.heartbeats = new Heartbeats(base.config.clusterId(), generation, ports.store(), base.clock);
         this.reads = new RemoteReads(new RemoteReads.Ports(
                 base.config.clusterId(),
                 ports,
@@ -103,8 +118,9 @@ final class RemoteEngine {
     }
 
     private void wireManifests() {
-        var cleaner = new ObjectCleaner(manifestCoordinator, generation, ports.store(), ports.loop());
+        var cleaner = new ObjectCleaner(manifestCoordinator, generation, heartbeats, ports.store(), ports.loop());
         repeat(GENERATION_POLL_MS, "start remote storage", generation::poll);
+        repeat(GENERATION_POLL_MS, "write the heartbeat to remote storage", heartbeats::poll);
         repeat(ports.settings().taskIntervalMs(), "delete expired objects", cleaner::deleteRemoved);
         repeat(ports.settings().sweepIntervalMs(), "delete orphaned objects", cleaner::sweep);
         metrics.add(new ManifestMetrics(manifestCoordinator, generation, cleaner));

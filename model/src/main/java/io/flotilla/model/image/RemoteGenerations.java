@@ -29,10 +29,13 @@ public record RemoteGenerations(String current, List<String> inherited, List<Str
 
     /** Makes all generations inherited, for when the metadata or the manifests may have lost needed objects. */
     public RemoteGenerations retired() {
-        List<String> all = Stream.of(adopted, inherited, List.of(current))
+        return new RemoteGenerations("", names(), List.of());
+    }
+
+    public List<String> names() {
+        return Stream.of(adopted, inherited, List.of(current))
                 .flatMap(List::stream)
                 .filter(name -> !name.isEmpty())
                 .toList();
-        return new RemoteGenerations("", all, List.of());
     }
 }

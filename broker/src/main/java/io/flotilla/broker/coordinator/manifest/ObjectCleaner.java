@@ -28,14 +28,20 @@ public final class ObjectCleaner {
 
     private final ManifestCoordinator coordinator;
     private final CurrentGeneration generation;
+    private final Heartbeats heartbeats;
     private final ObjectStore store;
     private final Executor loop;
     private final LongAdder sweptObjects = new LongAdder();
 
     public ObjectCleaner(
-            ManifestCoordinator coordinator, CurrentGeneration generation, ObjectStore store, Executor loop) {
+            ManifestCoordinator coordinator,
+            CurrentGeneration generation,
+            Heartbeats heartbeats,
+            ObjectStore store,
+            Executor loop) {
         this.coordinator = coordinator;
         this.generation = generation;
+        this.heartbeats = heartbeats;
         this.store = store;
         this.loop = loop;
     }
@@ -89,7 +95,8 @@ public final class ObjectCleaner {
                 .toList();
         // A checkpoint of one generation can name objects of all earlier ones.
         return sweepLogs(current, all)
-                .thenCompose(swept -> CompletableFutures.allAsList(adopted.stream()
+                .thenCompose(swept -> heartbeats.requireUnused(all.adopted()))
+                .thenCompose(checked -> CompletableFutures.allAsList(adopted.stream()
                         .map(keys -> isEmpty(keys.checkpoints()))
                         .toList()))
                 .thenCompose(empty -> forEach(
@@ -130,8 +137,11 @@ public final class ObjectCleaner {
         if (!coordinator.ledShards().contains(0)) {
             return DONE;
         }
-        Function<Boolean, CompletableFuture<?>> forgetIf = empty ->
-                empty ? store.delete(keys.marker()).thenCompose(deleted -> generation.forget(keys.generation())) : DONE;
+        Function<Boolean, CompletableFuture<?>> forgetIf = empty -> empty
+                ? store.delete(keys.heartbeat())
+                        .thenCompose(deleted -> store.delete(keys.marker()))
+                        .thenCompose(deleted -> generation.forget(keys.generation()))
+                : DONE;
         return forEachPage(
                         keys.backup(), "", page -> forEach(page, DELETES_IN_FLIGHT, entry -> store.delete(entry.key())))
                 .thenCompose(deleted -> isEmpty(keys.logs()))

@@ -30,6 +30,11 @@ public record ObjectKeys(String clusterId, String generation) {
         return folder() + "generation";
     }
 
+    /** Rewritten while the generation's cluster runs. */
+    public String heartbeat() {
+        return folder() + "heartbeat";
+    }
+
     /** The folder of tiered records. */
     public String logs() {
         return folder() + "logs/";

@@ -21,10 +21,14 @@ import io.flotilla.proto.internal.v1.RemoteObject;
 import io.flotilla.proto.internal.v1.RemoteStorageOperation;
 import io.flotilla.proto.internal.v1.RetainedCheckpoints;
 import io.flotilla.proto.internal.v1.TrimManifest;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +41,7 @@ final class ManifestFixture implements ObjectStore {
 
     final RuntimeFixture broker = new RuntimeFixture(InternalTopic.REMOTE);
     final NavigableSet<String> bucket = new TreeSet<>();
+    final Map<String, Content> contents = new TreeMap<>();
     final Set<String> undeletable = new TreeSet<>();
     final List<RemoteStorageOperation> proposals = new ArrayList<>();
     final ManifestCoordinator coordinator =
@@ -50,7 +55,9 @@ final class ManifestFixture implements ObjectStore {
                     () -> CompletableFuture.completedFuture(true),
                     operation -> CompletableFuture.completedFuture(proposals.add(operation)),
                     UUID::randomUUID));
-    final ObjectCleaner cleaner = new ObjectCleaner(coordinator, generation, this, Runnable::run);
+    final Heartbeats heartbeats = new Heartbeats(
+            broker.image().clusterId(), generation, this, broker.ports().clock());
+    final ObjectCleaner cleaner = new ObjectCleaner(coordinator, generation, heartbeats, this, Runnable::run);
     final PartitionId partition = new PartitionId(
             broker.image().topics().named("orders").orElseThrow().id(), 0);
     ManifestId id;
@@ -148,16 +155,22 @@ final class ManifestFixture implements ObjectStore {
 
     @Override
     public CompletableFuture<Void> put(String key, long sizeBytes, Content content) {
+        contents.put(key, content);
         bucket.add(key);
         return CompletableFuture.completedFuture(null);
     }
 
     @Override
     public <T> CompletableFuture<T> get(String key, long position, long length, ObjectStore.Reader<T> reader) {
-        return bucket.contains(key)
-                ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.failedFuture(
-                        new ObjectStoreException(ObjectStoreException.Kind.NOT_FOUND, key, null));
+        try (InputStream bytes =
+                contents.getOrDefault(key, InputStream::nullInputStream).open()) {
+            return bucket.contains(key)
+                    ? CompletableFuture.completedFuture(reader.read(bytes))
+                    : CompletableFuture.failedFuture(
+                            new ObjectStoreException(ObjectStoreException.Kind.NOT_FOUND, key, null));
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     @Override
@@ -171,7 +184,10 @@ final class ManifestFixture implements ObjectStore {
 
     @Override
     public CompletableFuture<List<String>> listFolders(String folder) {
-        throw new UnsupportedOperationException();
+        return CompletableFuture.completedFuture(bucket.stream()
+                .map(key -> key.substring(folder.length(), key.indexOf('/', folder.length())))
+                .distinct()
+                .toList());
     }
 
     @Override

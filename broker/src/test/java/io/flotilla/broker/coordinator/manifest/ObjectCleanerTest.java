@@ -137,6 +137,40 @@ class ObjectCleanerTest {
     }
 
     @Test
+    void anAdoptedGenerationStaysUntilTheLastHeartbeatThatNamesItExpires() {
+        shard.await(shard.heartbeats.poll());
+        String needed = shard.key(shard.upload(0, 10));
+        shard.open(2);
+        shard.setGenerations("1-b", List.of(FIRST), List.of()); // another restore of the same checkpoint
+        shard.await(shard.heartbeats.poll());
+        shard.broker.advanceMs(60_000);
+        shard.await(shard.heartbeats.poll());
+        shard.setGenerations("2-c", List.of(), List.of(FIRST));
+        shard.broker.advanceMs(299_000);
+        shard.await(shard.heartbeats.poll());
+
+        assertThatThrownBy(shard::clean).hasMessageContaining(shard.keys("1-b").heartbeat());
+        assertThat(shard.bucket).contains(needed);
+        assertThat(shard.heartbeats.requireUnused(List.of("0-d"))).isCompleted();
+
+        shard.broker.advanceMs(1_000);
+        shard.clean();
+        assertThat(shard.bucket)
+                .noneMatch(key -> key.startsWith(shard.keys(FIRST).folder()));
+    }
+
+    @Test
+    void neitherACorruptHeartbeatNorAnotherStoreShowsThatAGenerationIsUnused() {
+        shard.setGenerations("1-b", List.of(FIRST), List.of());
+        shard.bucket.add(shard.keys(FIRST).heartbeat());
+        assertThatThrownBy(shard.heartbeats.requireUnused(List.of(FIRST))::join).hasMessageContaining("is corrupt");
+
+        shard.bucket.clear();
+        assertThatThrownBy(shard.heartbeats.requireUnused(List.of(FIRST))::join)
+                .hasMessageContaining("remote.storage.uri");
+    }
+
+    @Test
     void aBrokerThatCannotReadTheMarkerNeitherDeletesNorForgets() {
         shard.broker.change(
                 new MetadataRecord.RemoteGenerationsSet(new RemoteGenerations("0-b", List.of(), List.of())));

@@ -84,7 +84,8 @@ class ReplicaVerifierTest {
                     loop,
                     Authorizer.DISABLED,
                     group -> CompletableFuture.completedFuture(Set.of()),
-                    request -> coordinator.remove()),
+                    request -> coordinator.remove(),
+                    Optional.empty()),
             "CLIENT",
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());

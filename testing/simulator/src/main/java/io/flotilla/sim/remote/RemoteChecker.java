@@ -236,9 +236,11 @@ public final class RemoteChecker implements Predicate, RunObserver {
     /** The result describes an object that exists now, and that neither a manifest nor a later checkpoint names. */
     public Supplier<Optional<String>> expectDeletions() {
         long newest = newestCheckpoint();
+        String heartbeat =
+                new ObjectKeys(NodeSettings.CLUSTER_ID, image().remote().current()).heartbeat();
         // The marker of a generation that lost the race to begin is never deleted.
         List<String> present = bucket.objects().keySet().stream()
-                .filter(key -> !key.endsWith("/generation"))
+                .filter(key -> !key.endsWith("/generation") && !key.equals(heartbeat))
                 .toList();
         return () -> {
             Set<String> named = new HashSet<>(manifests.keys(image()).toList());

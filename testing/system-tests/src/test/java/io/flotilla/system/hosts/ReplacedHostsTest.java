@@ -97,6 +97,7 @@ class ReplacedHostsTest {
                     .contains("in generation 1", "3 of 3 nodes are serving");
             assertThat(succeeds(HOSTS.flotilla("", "kv", server, "get", "/rate")))
                     .contains("0.19");
+            RemoteFixture.expireHeartbeats(bucket);
             succeeds(HOSTS.flotilla("", "backup", "adopt", server));
         } finally {
             script("stop-cluster.sh", "--dir restored --kill --hosts " + HOSTS.names());

@@ -140,6 +140,7 @@ class CheckpointRestoreTest {
         assertThat(read(live.cluster(), "events", 0, events.size())).isEqualTo(events);
 
         live.cluster().stop(1, 2);
+        RemoteFixture.expireHeartbeats(bucket);
         assertThat(succeeds(BackupTool.run(
                         "adopt", "--bootstrap-server", copy.cluster().address(1))))
                 .contains("[0-");
@@ -147,6 +148,36 @@ class CheckpointRestoreTest {
                 "the adopted objects are deleted",
                 TIMEOUT,
                 () -> before.keySet().stream().noneMatch(Files::exists));
+    }
+
+    @Test
+    void adoptionIsRefusedWhileTheOriginalRunsWithoutCheckpoints() {
+        Site live = site(1, Map.of());
+        live.cluster().start();
+        awaitCheckpoint("0-");
+        live.cluster().stop(1);
+        RemoteFixture.expireHeartbeats(bucket);
+        live.tool()
+                .configure(
+                        1,
+                        false,
+                        Map.of(
+                                "cluster.id",
+                                "shop",
+                                "remote.storage.uri",
+                                bucket.toUri().toString(),
+                                "backup.interval.ms",
+                                "0"));
+        live.cluster().start();
+        Await.until(
+                "it uses the bucket", TIMEOUT, () -> !objects("0-", "heartbeat").isEmpty());
+        Site copy = site(1, Map.of());
+        succeeds(copy.tool().onCheckpoint("restore", 1, "latest"));
+        copy.cluster().start();
+
+        assertThat(fails(BackupTool.run(
+                        "adopt", "--bootstrap-server", copy.cluster().address(1))))
+                .contains("may still be running", "/shop/0-", "rehearsal");
     }
 
     @Test

@@ -87,6 +87,7 @@ class RemoteDeletionTest {
             Await.until("the new generation is swept", WAIT, () -> !Files.exists(orphan));
             assertThat(objects()).containsAll(old);
 
+            RemoteFixture.expireHeartbeats(bucket);
             assertThat(cluster.admin().adoptRemoteStorage())
                     .contains(oldMarker.getParent().getFileName().toString());
             Await.until(

@@ -2,9 +2,12 @@ package io.flotilla.system.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
+import io.flotilla.client.ElectionKind;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
 import io.flotilla.proto.v1.LogDirReplica;
 import io.flotilla.system.support.InProcessCluster;
@@ -85,6 +88,51 @@ class TieredReplicaTest {
 
             await("it warns", () -> cluster.log().stream().anyMatch(line -> line.contains("orders-0 is tiered, but")));
         }
+    }
+
+    @Test
+    @Timeout(300)
+    void aBrokerWithoutTheStoreServesTheManifestsThatItLeads(@TempDir Path bucket) {
+        var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 2), false);
+        Map<String, String> properties = RemoteFixture.properties(bucket);
+        try (var cluster = InProcessCluster.of(layout, properties)) {
+            cluster.start().awaitReady(2);
+            RemoteFixture.createTieredTopic(cluster, "orders", 1, 1, Map.of());
+            move(cluster, ORDERS, 1);
+            cluster.stop(2);
+            cluster.put(2, InProcessCluster.newNode(cluster.layout().properties(2, cluster.home(2), false)));
+            cluster.startInOrder(2);
+            for (int shard = 0; shard < ManifestCoordinator.SHARDS; shard++) {
+                move(cluster, new TopicPartition(InternalTopics.REMOTE, shard), 2, 1);
+            }
+
+            produceSegments(cluster, 2);
+
+            await(
+                    "the objects are committed",
+                    () -> replica(cluster, 1).getRemote().getEndOffset() == 2);
+            await(
+                    "Admin reports their size",
+                    () -> cluster.admin().logDirs().describe(List.of(1), List.of("orders")).stream()
+                            .flatMap(broker -> broker.dirs().stream())
+                            .flatMap(dir -> dir.replicas().stream())
+                            .anyMatch(log -> log.remoteBytes() > 1_200_000));
+            cluster.stop(2); // while the controller still runs
+        }
+    }
+
+    private static void move(InProcessCluster cluster, TopicPartition partition, Integer... replicas) {
+        await(
+                "the move starts",
+                () -> cluster.admin()
+                        .alterPartitionReassignments(Map.of(partition, List.of(replicas)))
+                        .get(0)
+                        .error()
+                        .isEmpty());
+        await(partition + " has moved", () -> {
+            cluster.admin().electLeadersOfAll(ElectionKind.PREFERRED);
+            return cluster.partition(partition.topic(), partition.partition()).leader() == replicas[0];
+        });
     }
 
     private static void produceSegments(InProcessCluster cluster, int count) {

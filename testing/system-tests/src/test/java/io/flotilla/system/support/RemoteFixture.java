@@ -41,7 +41,7 @@ public final class RemoteFixture {
         return InProcessCluster.ofNodes(nodes, properties);
     }
 
-    /** Retries, because the controller refuses tiered topics until the cluster has a generation. */
+    /** Retries, because a broker waits only briefly for the cluster's generation. */
     public static void createTieredTopic(
             LocalCluster<?> cluster, String name, int partitions, int replicas, Map<String, String> more) {
         Map<String, String> configs = new TreeMap<>(TIERED);
@@ -60,6 +60,11 @@ public final class RemoteFixture {
                 .map(File::toPath)
                 .sorted()
                 .toList();
+    }
+
+    /** Saves the wait for the heartbeats of stopped clusters to expire. */
+    public static void expireHeartbeats(Path bucket) {
+        objects(bucket, "heartbeat").forEach(heartbeat -> heartbeat.toFile().delete());
     }
 
     /** The base offset of a replica's first segment on disk; 0 if it has none. */

@@ -98,8 +98,12 @@ public final class AdminApi {
     private final DeadLetterConfigs deadLetters;
     private final RetainingGroupChecks retainingGroups;
     private final TieringChecks tiering;
+    private final GenerationChecks generations;
 
-    /** @param shareTopics finds the topics that a share group has read */
+    /**
+     * @param shareTopics finds the topics that a share group has read
+     * @param requireUnused fails if another cluster uses the given generations; empty without remote storage
+     */
     public AdminApi(
             ControllerForwarder controller,
             RevisionWaiter revisions,
@@ -112,12 +116,14 @@ public final class AdminApi {
             ControlLoop loop,
             Authorizer authorizer,
             Function<String, CompletableFuture<Set<String>>> shareTopics,
-            Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator) {
+            Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator,
+            Optional<Function<List<String>, CompletableFuture<?>>> requireUnused) {
         this.deadLetters = new DeadLetterConfigs(authorizer, clock, image, shareTopics);
         this.retainingGroups = new RetainingGroupChecks(authorizer, image);
         this.operations = new AdminOperations(
                 controller, revisions, peers, calls, image, configs, logLevels, loop, shareCoordinator);
         this.tiering = new TieringChecks(operations, image);
+        this.generations = new GenerationChecks(revisions, image, clock, requireUnused);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }
@@ -138,7 +144,9 @@ public final class AdminApi {
                             .clearTopics()
                             .addAllTopics(entries)
                             .build();
-                    return audited(reduced, caller, operations.createTopics(reduced, caller));
+                    var ready = generations.awaitIfTiered(entries.stream().map(topic -> topic.getConfigsMap()), caller);
+                    return audited(
+                            reduced, caller, ready.thenCompose(done -> operations.createTopics(reduced, caller)));
                 });
         return CompletableFutures.transform(
                 allowed,
@@ -251,7 +259,10 @@ public final class AdminApi {
                                     .map(entry -> deadLetters.withPrincipal(entry, caller))
                                     .toList())
                             .build();
-                    return audited(reduced, caller, operations.alterConfigs(reduced, caller));
+                    var ready = generations.awaitIfTiered(
+                            entries.stream().map(entry -> ConfigConflicts.altered(Map.of(), entry)), caller);
+                    return audited(
+                            reduced, caller, ready.thenCompose(done -> operations.alterConfigs(reduced, caller)));
                 });
         return CompletableFutures.transform(
                 allowed,
@@ -319,7 +330,12 @@ public final class AdminApi {
 
     public CompletableFuture<AdoptRemoteStorageResponse> adoptRemoteStorage(
             AdoptRemoteStorageRequest request, CallContext caller) {
-        return alterCluster(request, caller, (empty, same) -> operations.adoptRemoteStorage(caller));
+        return alterCluster(
+                request,
+                caller,
+                (empty, same) -> generations
+                        .checkAdoption(caller)
+                        .thenCompose(checked -> operations.adoptRemoteStorage(caller)));
     }
 
     public CompletableFuture<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {

@@ -105,7 +105,8 @@ public class AdminServiceTest {
                     loop,
                     Authorizer.DISABLED,
                     group -> CompletableFuture.completedFuture(Set.of()),
-                    request -> new CompletableFuture<>()),
+                    request -> new CompletableFuture<>(),
+                    Optional.empty()),
             "CLIENT",
             loop));
     private final AdminServiceGrpc.AdminServiceFutureStub admin = AdminServiceGrpc.newFutureStub(broker.channel());
