@@ -166,6 +166,12 @@ groups:
         annotations:
           summary: "The newest checkpoint is over 15 minutes old"
           runbook: docs/operate/tiered-storage.md#when-the-bucket-fails
+      - alert: FlotillaCheckpointPartial
+        expr: max by (job) (flotilla_backup_stale_partitions) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Checkpoints lack recent records of {{ $value }} partitions"
+          runbook: docs/operate/backup.md#partial-checkpoints
       - alert: FlotillaMirrorStopped
         expr: sum by (job, mirror) (flotilla_mirror_stopped_partitions) > 0
         labels: {severity: critical}

@@ -202,6 +202,7 @@ tests:
     input_series:
       - {series: 'flotilla_remote_upload_lag_seconds{instance="a"}', values: 0+60x20 0x2}
       - {series: 'flotilla_backup_checkpoint_age_seconds{instance="a"}', values: 0+60x20 30x2}
+      - {series: 'flotilla_backup_stale_partitions{instance="a"}', values: 0x20 2 0}
       - {series: 'flotilla_remote_manifest_memory_percent{instance="a"}', values: 80x19 81 80x2}
     alert_rule_test:
       - {eval_time: 10m, alertname: FlotillaRemoteUploadLag, exp_alerts: []}
@@ -222,6 +223,14 @@ tests:
               summary: The newest checkpoint is over 15 minutes old
               runbook: docs/operate/tiered-storage.md#when-the-bucket-fails
       - {eval_time: 22m, alertname: FlotillaCheckpointOld, exp_alerts: []}
+      - eval_time: 21m
+        alertname: FlotillaCheckpointPartial
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: Checkpoints lack recent records of 2 partitions
+              runbook: docs/operate/backup.md#partial-checkpoints
+      - {eval_time: 22m, alertname: FlotillaCheckpointPartial, exp_alerts: []}
       - eval_time: 20m
         alertname: FlotillaManifestsNearlyFull
         exp_alerts:

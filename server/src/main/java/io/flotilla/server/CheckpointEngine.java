@@ -70,6 +70,11 @@ final class CheckpointEngine implements MetricGroup {
                 "Age of the newest checkpoint; the broker's uptime if it knows of none.",
                 Map.of(),
                 handler.ageMs() / 1_000.0);
+        readings.gauge(
+                "backup_stale_partitions",
+                "Partitions that were unavailable for the newest checkpoint.",
+                Map.of(),
+                handler.stalePartitions());
         readings.counter("backup_checkpoints_total", "Checkpoints that this broker has taken.", scheduler.taken());
         readings.counter(
                 "backup_failed_rounds_total", "Checkpoint rounds that this broker has abandoned.", scheduler.failed());

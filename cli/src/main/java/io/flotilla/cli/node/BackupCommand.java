@@ -166,22 +166,28 @@ public final class BackupCommand {
         try (ObjectStoreClient store = store(config)) {
             BucketBackup bucket = bucket(store, config);
             if (options.checkpoint != null) {
-                describe(bucket.load(bucket.select(options.checkpoint)));
+                describe(bucket, bucket.load(bucket.select(options.checkpoint)));
                 return;
             }
-            Table table = new Table("CHECKPOINT", "TIME", "CLUSTER");
-            bucket.list().forEach(entry -> table.row(entry.id(), entry.time(), bucket.clusterId()));
+            Table table = new Table("CHECKPOINT", "TIME", "CLUSTER", "STALE-PARTITIONS");
+            bucket.list()
+                    .forEach(entry -> table.row(
+                            entry.id(),
+                            entry.time(),
+                            bucket.clusterId(),
+                            entry.key().stalePartitions()));
             table.print(spec.commandLine().getOut());
         }
     }
 
     /** start-cluster.sh reads these lines. */
-    private void describe(BucketBackup.Loaded saved) {
+    private void describe(BucketBackup bucket, BucketBackup.Loaded saved) {
         say("Checkpoint: " + saved.entry());
         say("Cluster:    " + saved.image().clusterId());
         say("Brokers:    " + Joiner.on(' ').join(saved.image().brokers().byId().keySet()));
         say("Partitions: " + saved.checkpoint().getPartitions());
         say("LogBytes:   " + saved.checkpoint().getLogBytes());
+        bucket.describeStale(saved).forEach(this::say);
     }
 
     private static ObjectStoreClient store(NodeConfig config) throws CommandFailure {
@@ -200,7 +206,7 @@ public final class BackupCommand {
             BucketBackup bucket = bucket(store, config);
             BucketBackup.Loaded saved =
                     bucket.load(bucket.select(options.checkpoint == null ? "latest" : options.checkpoint));
-            describe(saved);
+            describe(bucket, saved);
             CheckpointVerifier.Report report = CheckpointVerifier.verify(bucket, saved);
             say("Tiered:     " + report.tieredObjects() + " objects");
             say("Orphans:    " + report.orphans().size());

@@ -2,6 +2,7 @@ package io.flotilla.server.backup;
 
 import io.flotilla.broker.remote.catalog.CheckpointKey;
 import io.flotilla.broker.remote.catalog.Checkpoints;
+import io.flotilla.broker.remote.save.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.model.image.MetadataImage;
@@ -33,7 +34,7 @@ public record BucketBackup(ObjectStore store, String clusterId) {
 
         @Override
         public String toString() {
-            return id() + " of " + time();
+            return id() + " of " + time() + (key.isPartial() ? " (partial)" : "");
         }
     }
 
@@ -95,6 +96,51 @@ public record BucketBackup(ObjectStore store, String clusterId) {
         Checkpoint checkpoint = checkpoints.read(entry.key()).join();
         return new Loaded(
                 entry, checkpoint, checkpoints.readMetadata(checkpoint).join());
+    }
+
+    /** Lines that name the stale partitions, and say what restoring them means. None for a complete checkpoint. */
+    public List<String> describeStale(Loaded saved) {
+        List<String> lines = new ArrayList<>();
+        if (saved.entry().key().isPartial()) {
+            new SavedLogs(store, saved.entry().keys())
+                    .forEach(saved.checkpoint(), log -> {
+                        if (log.hasStaleSinceMs()) {
+                            String topic = saved.image()
+                                    .topics()
+                                    .withId(SavedLogs.id(log).topic())
+                                    .orElseThrow()
+                                    .name();
+                            long timeMs = log.getStaleSinceMs();
+                            lines.add("Stale:      " + topic + "-" + log.getPartition()
+                                    + (timeMs == 0
+                                            ? " without a saved log"
+                                            : " as of " + Instant.ofEpochMilli(timeMs)));
+                        }
+                    })
+                    .join();
+            lines.sort(Comparator.naturalOrder());
+            lines.add("Transactions are not atomic in stale partitions, and groups may be ahead of them;"
+                    + " see docs/operate/backup.md#partial-checkpoints");
+        }
+        return lines;
+    }
+
+    /** As {@link #select}, but throws for a partial checkpoint unless the selector is its id. */
+    Entry selectForRestore(String selector) throws IOException {
+        Entry match = select(selector);
+        if (!match.key().isPartial() || match.id().equals(selector)) {
+            return match;
+        }
+        String alternative = list().stream()
+                .filter(entry -> entry.keys().equals(match.keys())
+                        && entry.key().number() < match.key().number()
+                        && !entry.key().isPartial())
+                .reduce((earlier, later) -> later)
+                .map(entry -> ", or that of the last complete one, " + entry)
+                .orElse("");
+        throw new IOException("checkpoint " + match + " lacks recent records of "
+                + match.key().stalePartitions() + " partitions, which flotilla backup list --checkpoint " + match.id()
+                + " names; give its id to restore it anyway" + alternative);
     }
 
     /**

@@ -78,6 +78,7 @@ public final class CheckpointRestore {
                 notes.accept((plan.joined() ? "Continuing" : "Beginning") + " the restore of checkpoint "
                         + plan.checkpoint() + ", which has the brokers "
                         + saved.image().brokers().byId().keySet() + ".");
+                bucket.describeStale(saved).forEach(notes);
                 if (!complete) {
                     restore(plan, saved);
                 }

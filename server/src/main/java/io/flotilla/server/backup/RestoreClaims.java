@@ -58,7 +58,7 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers) 
                         .anyMatch(claim -> claim.selector().equals(selector)
                                 && claim.checkpoint().equals(entry.id())))
                 .findFirst();
-        BucketBackup.Entry checkpoint = chosen.isPresent() ? chosen.get() : bucket.select(selector);
+        BucketBackup.Entry checkpoint = chosen.isPresent() ? chosen.get() : bucket.selectForRestore(selector);
         if (claims.stream().anyMatch(claim -> claim.checkpoint().equals(checkpoint.id()))) {
             return new Plan(joinable, checkpoint, true);
         }

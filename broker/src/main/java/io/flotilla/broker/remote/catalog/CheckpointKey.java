@@ -13,9 +13,18 @@ import java.util.regex.Pattern;
  *
  * @param previous the checkpoint that this one builds on, or 0; those between the two are superseded
  * @param oldest the checkpoints below this number have expired
+ * @param stalePartitions how many partitions were unavailable, and are older than the checkpoint
  */
-public record CheckpointKey(long number, long timeMs, long previous, long oldest) {
-    private static final Pattern KEY = Pattern.compile(".*/(\\d{20})-(\\d+)-(\\d+)-(\\d+)");
+public record CheckpointKey(long number, long timeMs, long previous, long oldest, int stalePartitions) {
+    private static final Pattern KEY = Pattern.compile(".*/(\\d{20})-(\\d+)-(\\d+)-(\\d+)(?:-(\\d+))?");
+
+    public CheckpointKey(long number, long timeMs, long previous, long oldest) {
+        this(number, timeMs, previous, oldest, 0);
+    }
+
+    public boolean isPartial() {
+        return stalePartitions > 0;
+    }
 
     /** Empty for any other object. */
     public static Optional<CheckpointKey> parse(String key) {
@@ -24,7 +33,11 @@ public record CheckpointKey(long number, long timeMs, long previous, long oldest
         try {
             return parts.matches()
                     ? Optional.of(new CheckpointKey(
-                            part.applyAsLong(1), part.applyAsLong(2), part.applyAsLong(3), part.applyAsLong(4)))
+                            part.applyAsLong(1),
+                            part.applyAsLong(2),
+                            part.applyAsLong(3),
+                            part.applyAsLong(4),
+                            parts.group(5) == null ? 0 : Integer.parseInt(parts.group(5))))
                     : Optional.empty();
         } catch (NumberFormatException tooLarge) {
             return Optional.empty();
@@ -32,6 +45,8 @@ public record CheckpointKey(long number, long timeMs, long previous, long oldest
     }
 
     public String in(ObjectKeys keys) {
-        return keys.checkpoints() + String.format(Locale.ROOT, "%020d-%d-%d-%d", number, timeMs, previous, oldest);
+        return keys.checkpoints()
+                + String.format(Locale.ROOT, "%020d-%d-%d-%d", number, timeMs, previous, oldest)
+                + (isPartial() ? "-" + stalePartitions : "");
     }
 }

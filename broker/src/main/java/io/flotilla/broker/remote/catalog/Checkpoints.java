@@ -32,6 +32,10 @@ import java.util.zip.CRC32C;
  * {@link ObjectStoreException}.
  */
 public record Checkpoints(ObjectStore store, ObjectKeys keys) {
+    /** Ends the message about a corrupt object that later checkpoints may name too. */
+    public static final String CORRUPTION_REMEDY = ". Restore a checkpoint from before it was written."
+            + " If the cluster still runs, delete this object: after the next sweep, all logs are uploaded again";
+
     private static final int MAGIC = 0x464c4350; // FLCP
     private static final int VERSION = 1;
     private static final int HEADER_BYTES = 12;
@@ -129,7 +133,7 @@ public record Checkpoints(ObjectStore store, ObjectKeys keys) {
         String key = keys.backup() + range.getName();
         return store.get(key, range.getPosition(), range.getSizeBytes(), in -> {
             ByteBuffer bytes = ByteBuffer.wrap(in.readAllBytes()); // far smaller than the image
-            require(crc(bytes.slice()) == range.getCrc32C(), key, "fails its checksum");
+            require(crc(bytes.slice()) == range.getCrc32C(), key, "fails its checksum" + CORRUPTION_REMEDY);
             MetadataImage image = MetadataImage.EMPTY;
             List<MetadataRecord> batch = new ArrayList<>();
             while (bytes.hasRemaining()) {

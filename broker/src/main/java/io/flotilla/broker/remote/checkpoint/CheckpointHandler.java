@@ -13,6 +13,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.proto.internal.v1.CheckpointPhase;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
 import java.util.LinkedHashMap;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class CheckpointHandler implements MetadataListener {
     /** The longest time for which a round parks transactions and retention. */
     static final long PARK_MS = 1_000;
+
+    /** In place of the leader epoch of a partition without a leader. */
+    private static final int OFFLINE = -1;
 
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -43,6 +47,7 @@ public final class CheckpointHandler implements MetadataListener {
     private @Nullable SaveRound round;
     private ControlLoop.Timer parkTimer = ControlLoop.Timer.NONE;
     private volatile long newestMs;
+    private volatile int stalePartitions;
 
     public CheckpointHandler(
             CheckpointPorts ports,
@@ -61,6 +66,11 @@ public final class CheckpointHandler implements MetadataListener {
     /** The age of the newest checkpoint, or the time since the start if this broker knows of none. */
     public long ageMs() {
         return Math.max(0, ports.clock().wallMs() - newestMs);
+    }
+
+    /** Of the newest checkpoint. */
+    public int stalePartitions() {
+        return stalePartitions;
     }
 
     @Override
@@ -95,6 +105,7 @@ public final class CheckpointHandler implements MetadataListener {
         if (result instanceof SaveRound.Saved saved) {
             response.addAllIndexes(saved.indexes())
                     .setPartitions(saved.partitions())
+                    .setStalePartitions(saved.stalePartitions())
                     .setLogBytes(saved.logBytes());
         }
         return response.build();
@@ -118,6 +129,9 @@ public final class CheckpointHandler implements MetadataListener {
             }
             if (request.hasPrevious()) {
                 newestMs = request.getPrevious().getTimeMs();
+                stalePartitions = request.getPrevious().getStalePartitions();
+            } else if (last.hasPrevious() && request.getPhase() == CheckpointPhase.CHECKPOINT_PHASE_PREPARE) {
+                saver.forgetUploads(); // that checkpoint is damaged
             }
             lastResult = start(request, ports.image().get());
             last = request;
@@ -174,8 +188,21 @@ public final class CheckpointHandler implements MetadataListener {
                 .orElseThrow(() ->
                         CheckpointRound.failure("it has not read the generation's marker; check remote.storage.uri"));
         Checkpoint previous = request.hasPrevious() ? request.getPrevious() : null;
-        round = saver.begin(keys, request.getRetained().getNewest(), previous, led(image, name -> true));
-        return CompletableFuture.allOf(round.prepare(), retain(request, image));
+        Map<PartitionId, Integer> epochs = led(image, name -> true);
+        SaveRound next = saver.begin(keys, request.getRetained().getNewest(), previous, epochs);
+        round = next;
+        return CompletableFuture.allOf(next.prepare(), retain(request, image))
+                .thenRun(() -> requireOnlineOrStale(next, image, epochs));
+    }
+
+    /** Fails at once, so that transactions are not parked for a mark that cannot succeed. */
+    private static void requireOnlineOrStale(SaveRound current, MetadataImage image, Map<PartitionId, Integer> epochs) {
+        epochs.forEach((id, epoch) -> {
+            if (epoch == OFFLINE && !current.mayBeStale(id)) {
+                String topic = image.topics().withId(id.topic()).orElseThrow().name();
+                throw CheckpointRound.failure("partition " + topic + "-" + id.partition() + CheckpointRound.IS_OFFLINE);
+            }
+        });
     }
 
     private CompletableFuture<?> retain(CheckpointStepRequest request, MetadataImage image) {
@@ -198,7 +225,9 @@ public final class CheckpointHandler implements MetadataListener {
         if (saved == null) {
             throw CheckpointRound.failure("a metadata snapshot has skipped the round's revision");
         }
-        return current.mark(led(saved, name -> !saved.isInternalTopic(name)));
+        Map<PartitionId, Integer> epochs = led(saved, name -> !saved.isInternalTopic(name));
+        requireOnlineOrStale(current, saved, epochs);
+        return current.markOrCarryForward(epochs);
     }
 
     /** Returns whether commits were parked until now. */
@@ -217,8 +246,13 @@ public final class CheckpointHandler implements MetadataListener {
         }
     }
 
-    /** The epochs of the partitions that this broker leads in the selected topics. */
+    /**
+     * The epochs of the partitions that this broker leads in the selected topics. The broker that takes the checkpoints
+     * also saves the users' offline partitions.
+     */
     private Map<PartitionId, Integer> led(MetadataImage image, Predicate<String> topics) {
+        boolean savesOffline =
+                CheckpointHistory.leaderEpoch(image, ports.brokerId()).isPresent();
         Map<PartitionId, Integer> epochs = new LinkedHashMap<>();
         image.topics().byName().values().stream()
                 .filter(topic -> topics.test(topic.name()))
@@ -227,6 +261,8 @@ public final class CheckpointHandler implements MetadataListener {
                         PartitionState state = topic.partitions().get(number);
                         if (state.leader() == ports.brokerId()) {
                             epochs.put(new PartitionId(topic.id(), number), state.leaderEpoch());
+                        } else if (savesOffline && !state.hasLeader() && !image.isInternalTopic(topic.name())) {
+                            epochs.put(new PartitionId(topic.id(), number), OFFLINE);
                         }
                     }
                 });

@@ -7,6 +7,7 @@ import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.Checkpoint;
@@ -27,6 +28,11 @@ import org.slf4j.LoggerFactory;
  */
 final class CheckpointHistory {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointHistory.class);
+
+    /**
+     * How many retention periods partial checkpoints keep the last complete one. Nothing later is deleted meanwhile.
+     */
+    private static final int COMPLETE_RETENTIONS = 7;
 
     final Checkpoints checkpoints;
     private final CheckpointPorts ports;
@@ -51,10 +57,14 @@ final class CheckpointHistory {
 
     /** Empty unless this broker takes the checkpoints. */
     static Optional<Integer> leaderEpoch(CheckpointPorts ports) {
+        return leaderEpoch(ports.image().get(), ports.brokerId());
+    }
+
+    static Optional<Integer> leaderEpoch(MetadataImage image, int brokerId) {
         return InternalTopic.REMOTE
-                .in(ports.image().get())
+                .in(image)
                 .flatMap(topic -> topic.partition(0))
-                .filter(state -> state.leader() == ports.brokerId())
+                .filter(state -> state.leader() == brokerId)
                 .map(PartitionState::leaderEpoch);
     }
 
@@ -119,10 +129,17 @@ final class CheckpointHistory {
     }
 
     CompletableFuture<?> add(Checkpoint checkpoint) {
-        List<CheckpointKey> next = unexpired();
+        List<CheckpointKey> next = checkpoint.getStalePartitions() > 0 ? unexpiredOrSinceComplete() : unexpired();
         long oldest = next.isEmpty() ? checkpoint.getNumber() : next.get(0).number();
-        var key = new CheckpointKey(checkpoint.getNumber(), checkpoint.getTimeMs(), previous(), oldest);
+        var key = new CheckpointKey(
+                checkpoint.getNumber(), checkpoint.getTimeMs(), previous(), oldest, checkpoint.getStalePartitions());
         next.add(key);
+        if (key.isPartial() && (newest == null || newest.getStalePartitions() != key.stalePartitions())) {
+            LOG.warn(
+                    "Checkpoints are partial, because {} partitions are unavailable;"
+                            + " see flotilla backup list --checkpoint latest",
+                    key.stalePartitions());
+        }
         return commit(checkpoints.write(key, checkpoint), key, next).thenRunAsync(() -> newest = checkpoint, loop);
     }
 
@@ -167,6 +184,20 @@ final class CheckpointHistory {
             if (ageMs > ports.remote().settings().backupRetentionMs()) {
                 first = i + 1;
             } else if (ageMs >= 0) {
+                break;
+            }
+        }
+        return new ArrayList<>(retained.subList(first, retained.size()));
+    }
+
+    private List<CheckpointKey> unexpiredOrSinceComplete() {
+        int first = retained.size() - unexpired().size();
+        for (int i = retained.size() - 1; i >= 0; i--) {
+            if (!retained.get(i).isPartial()) {
+                long ageMs = ports.clock().expiryMs() - retained.get(i).timeMs();
+                if (ageMs / COMPLETE_RETENTIONS <= ports.remote().settings().backupRetentionMs()) {
+                    first = Math.min(first, i);
+                }
                 break;
             }
         }

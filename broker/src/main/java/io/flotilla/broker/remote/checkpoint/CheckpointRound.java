@@ -27,6 +27,8 @@ import java.util.concurrent.TimeUnit;
  * starts the next. Remote loop only.
  */
 final class CheckpointRound {
+    static final String IS_OFFLINE = " is offline; see docs/operate/recovery.md";
+
     private static final long POLL_TIMEOUT_MS = 10_000;
 
     private final CheckpointPorts ports;
@@ -118,7 +120,7 @@ final class CheckpointRound {
                 .thenRunAsync(() -> validate(before), loop);
     }
 
-    /** Checks that each saved partition was marked, by a broker that led it throughout. */
+    /** Checks that each saved partition had the same leader, or none, throughout the marks. */
     private void validate(MetadataImage before) {
         requireSameParticipants();
         for (InternalTopic internal : InternalTopic.ALL) {
@@ -151,10 +153,12 @@ final class CheckpointRound {
             }
             for (int number = 0; number < topic.partitions().size(); number++) {
                 PartitionState state = now.partitions().get(number);
-                if (!state.hasLeader()
-                        || state.leaderEpoch() != topic.partitions().get(number).leaderEpoch()) {
+                PartitionState earlier = topic.partitions().get(number);
+                if ((!state.hasLeader() && image.isInternalTopic(topic.name()))
+                        || state.leader() != earlier.leader()
+                        || state.leaderEpoch() != earlier.leaderEpoch()) {
                     throw failure("partition " + topic.name() + "-" + number
-                            + (state.hasLeader() ? " has a new leader" : " is offline; see docs/operate/recovery.md"));
+                            + (state.hasLeader() ? " has a new leader" : IS_OFFLINE));
                 }
             }
         }
@@ -164,6 +168,7 @@ final class CheckpointRound {
         uploads.forEach(upload -> checkpoint
                 .addAllIndexes(upload.getIndexesList())
                 .setPartitions(checkpoint.getPartitions() + upload.getPartitions())
+                .setStalePartitions(checkpoint.getStalePartitions() + upload.getStalePartitions())
                 .setLogBytes(checkpoint.getLogBytes() + upload.getLogBytes()));
         int expected = saved.topics().byName().values().stream()
                 .mapToInt(topic -> topic.partitions().size())
@@ -171,10 +176,7 @@ final class CheckpointRound {
         if (checkpoint.getPartitions() != expected) {
             throw failure("the brokers saved " + checkpoint.getPartitions() + " of " + expected + " partitions");
         }
-        checkpoint
-                .setRevision(saved.revision())
-                .setFeatureLevel(saved.featureLevel())
-                .setRecoveries((int) MetadataImage.recoveriesBefore(saved.revision()));
+        checkpoint.setRevision(saved.revision()).setFeatureLevel(saved.featureLevel());
         return history.newest()
                 .filter(previous -> previous.getRevision() == saved.revision())
                 .map(previous -> CompletableFuture.completedFuture(previous.getMetadata()))

@@ -40,7 +40,7 @@ final class LogPlan {
     LogPlan(LogMark mark, SavedLog saved, int rangeBytes) {
         this.mark = mark;
         this.rangeBytes = rangeBytes;
-        this.result = saved.toBuilder();
+        this.result = saved.toBuilder().clearStaleSinceMs();
     }
 
     static boolean isOversized(List<SavedBatches> saved, LogView view) {

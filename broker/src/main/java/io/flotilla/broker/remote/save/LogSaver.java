@@ -22,6 +22,7 @@ public final class LogSaver {
     final RemotePorts ports;
     final Function<PartitionId, Optional<Partition>> partitions;
     final Clock clock;
+    final Outages outages;
     private final Packs packs;
     private @Nullable LogUploads uploads;
     private @Nullable SaveRound round;
@@ -35,6 +36,7 @@ public final class LogSaver {
         this.ports = ports;
         this.partitions = partitions;
         this.clock = clock;
+        this.outages = new Outages(clock, ports.settings().backupIntervalMs());
         this.packs = new Packs(
                 ports.store(), Math.min(ports.settings().objectBytes(), PACK_BYTES_MAX), uuids, new LongAdder());
     }
@@ -42,8 +44,8 @@ public final class LogSaver {
     /**
      * Abandons the round before it.
      *
-     * @param previous the last complete checkpoint of this generation
-     * @param ledEpochs the leader epoch of each partition that this broker leads
+     * @param previous the last checkpoint of this generation
+     * @param ledEpochs the leader epoch of each partition that this broker saves; negative if it has no leader
      */
     public synchronized SaveRound begin(
             ObjectKeys keys, long number, @Nullable Checkpoint previous, Map<PartitionId, Integer> ledEpochs) {
@@ -54,6 +56,11 @@ public final class LogSaver {
         round = new SaveRound(
                 this, uploads, number, previous == null ? Checkpoint.getDefaultInstance() : previous, ledEpochs);
         return round;
+    }
+
+    /** The next round builds only on the checkpoint that it is given. */
+    public synchronized void forgetUploads() {
+        uploads = null;
     }
 
     /** Runs the step after those of abandoned rounds, whose progress it then builds on. */

@@ -98,16 +98,28 @@ final class LogUploads {
             return CompletableFuture.completedFuture(null);
         }
         Map<PartitionId, SavedLog> found = new HashMap<>();
-        led.stream()
-                .filter(id -> !logs.containsKey(id))
-                .forEach(id -> found.put(
-                        id,
-                        SavedLog.newBuilder()
-                                .setTopicId(ByteString.copyFrom(id.topic().bytes()))
-                                .setPartition(id.partition())
-                                .setLastEpoch(EpochEnd.NO_EPOCH)
-                                .build()));
+        led.stream().filter(id -> !logs.containsKey(id)).forEach(id -> found.put(id, empty(id)));
         return readPrevious(log -> found.replace(SavedLogs.id(log), log)).thenRun(() -> logs.putAll(found));
+    }
+
+    private static SavedLog empty(PartitionId id) {
+        return SavedLog.newBuilder()
+                .setTopicId(ByteString.copyFrom(id.topic().bytes()))
+                .setPartition(id.partition())
+                .setLastEpoch(EpochEnd.NO_EPOCH)
+                .build();
+    }
+
+    boolean isStale(PartitionId id) {
+        return logs.getOrDefault(id, SavedLog.getDefaultInstance()).hasStaleSinceMs();
+    }
+
+    private SavedLog asStale(PartitionId id, SavedLog log) {
+        return log.hasStaleSinceMs()
+                ? log
+                : log.toBuilder()
+                        .setStaleSinceMs(log.equals(empty(id)) ? 0 : previous.getTimeMs())
+                        .build();
     }
 
     private CompletableFuture<Void> findSparse() {
@@ -147,6 +159,7 @@ final class LogUploads {
         LogView view = log.view();
         SavedLog saved = logs.get(id);
         if (saved != null
+                && !saved.hasStaleSinceMs()
                 && saved.getProducersOffset() == start
                 && saved.getEndOffset() == end
                 && saved.getLastEpoch() == LogMark.epochBefore(view, log.epochs(), end)
@@ -172,11 +185,14 @@ final class LogUploads {
     }
 
     /** Uploads up to the marks, releases them, and writes the indexes of all these partitions. */
-    CompletableFuture<SaveRound.Saved> upload(Set<PartitionId> led, List<LogMark> marks) {
+    CompletableFuture<SaveRound.Saved> upload(Set<PartitionId> led, Set<PartitionId> stale, List<LogMark> marks) {
+        // Back to the previous checkpoint, because a backlog that was uploaded since has no producer snapshot.
+        stale.stream().filter(id -> !isStale(id)).forEach(logs::remove);
         List<LogPlan> plans = new ArrayList<>();
         return adopt(led)
                 .thenComposeAsync(
                         done -> {
+                            stale.forEach(id -> logs.computeIfPresent(id, this::asStale));
                             plan(marks, Long.MAX_VALUE, plans);
                             plans.forEach(plan -> plan.planProducers(sparse));
                             return write(plans);
@@ -238,6 +254,7 @@ final class LogUploads {
             return new SaveRound.Saved(
                     List.copyOf(next.values()),
                     all.size(),
+                    (int) all.stream().filter(SavedLog::hasStaleSinceMs).count(),
                     all.stream().mapToLong(SavedLogs::sizeBytes).sum());
         });
     }

@@ -43,7 +43,7 @@ public final class SaveRound {
     private static final int TASK_PARTITIONS = 256;
 
     /** The indexes, and the number and size of the logs in them. */
-    public record Saved(List<ObjectRange> indexes, int partitions, long logBytes) {}
+    public record Saved(List<ObjectRange> indexes, int partitions, int stalePartitions, long logBytes) {}
 
     private final LogSaver saver;
     private final LogUploads uploads;
@@ -53,6 +53,7 @@ public final class SaveRound {
     private final Map<PartitionId, Long> manifestEnds = new ConcurrentHashMap<>();
     private final Queue<LogMark> marks = new ConcurrentLinkedQueue<>();
     private final Set<PartitionId> marked = ConcurrentHashMap.newKeySet();
+    private final Set<PartitionId> stale = ConcurrentHashMap.newKeySet();
     private final Map<PartitionId, Integer> ledAtStart;
     private volatile ControlLoop.Timer expiry = ControlLoop.Timer.NONE;
     private volatile boolean abandoned;
@@ -76,7 +77,8 @@ public final class SaveRound {
     private CompletableFuture<Boolean> uploadBacklog() {
         checkActive();
         return markOnLoops(ledAtStart.keySet(), ledAtStart, false)
-                .thenCompose(skipped -> uploads.uploadBacklog(takeMarks()))
+                .thenAccept(saver.outages::update)
+                .thenCompose(done -> uploads.uploadBacklog(takeMarks()))
                 .thenCompose(more -> more ? uploadBacklog() : CompletableFuture.completedFuture(false));
     }
 
@@ -99,13 +101,27 @@ public final class SaveRound {
      * end-offset query (R15) it asks no follower, so the caller must confirm afterwards that the epochs are current.
      */
     public CompletableFuture<?> mark(Map<PartitionId, Integer> epochs) {
-        return markAll(epochs.keySet(), epochs, RETRIES).thenRun(() -> marked.addAll(epochs.keySet()));
+        return markAll(epochs.keySet(), epochs, false, RETRIES).thenRun(() -> marked.addAll(epochs.keySet()));
+    }
+
+    /** As {@link #mark}, but a partition that {@link #mayBeStale} and is not ready keeps its last saved log. */
+    public CompletableFuture<?> markOrCarryForward(Map<PartitionId, Integer> epochs) {
+        return markAll(epochs.keySet(), epochs, true, RETRIES).thenRun(() -> marked.addAll(epochs.keySet()));
+    }
+
+    /** Whether checkpoints no longer wait for the partition. Valid after {@link #prepare}. */
+    public boolean mayBeStale(PartitionId id) {
+        return saver.outages.isLong(id) || uploads.isStale(id);
     }
 
     private CompletableFuture<Boolean> markAll(
-            Collection<PartitionId> ids, Map<PartitionId, Integer> epochs, int retries) {
+            Collection<PartitionId> ids, Map<PartitionId, Integer> epochs, boolean carryForward, int retries) {
         return markOnLoops(ids, epochs, true).thenCompose(skipped -> {
             checkActive();
+            if (carryForward) {
+                skipped.stream().filter(this::mayBeStale).forEach(stale::add);
+                skipped.removeIf(stale::contains);
+            }
             if (skipped.isEmpty()) {
                 return CompletableFuture.completedFuture(true);
             } else if (retries == 0) {
@@ -116,7 +132,7 @@ public final class SaveRound {
             }
             var delay = new CompletableFuture<Boolean>();
             saver.ports.loop().after(RETRY_NANOS, () -> delay.complete(true));
-            return delay.thenCompose(done -> markAll(skipped, epochs, retries - 1));
+            return delay.thenCompose(done -> markAll(skipped, epochs, carryForward, retries - 1));
         });
     }
 
@@ -173,6 +189,7 @@ public final class SaveRound {
                         end,
                         () -> held ? log.producers().encodeBelow(start, saver.clock.expiryMs()) : null)
                 .ifPresent(marks::add);
+        saver.outages.end(id);
         return true;
     }
 
@@ -184,7 +201,7 @@ public final class SaveRound {
     /** Once begun, it finishes even if the round is abandoned, so that the next has less to upload. */
     public CompletableFuture<Saved> upload() {
         expiry.cancel();
-        return saver.enqueue(() -> uploads.upload(marked, takeMarks()));
+        return saver.enqueue(() -> uploads.upload(marked, stale, takeMarks()));
     }
 
     /** Idempotent. */

@@ -1,6 +1,7 @@
 package io.flotilla.broker.remote.save;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.broker.remote.catalog.Checkpoints;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
@@ -170,7 +171,7 @@ public record SavedLogs(ObjectStore store, ObjectKeys keys) {
         return new ObjectStoreException(
                 ObjectStoreException.Kind.CORRUPT,
                 store.uri(keys.backup() + range.getName()) + " is corrupt: the range at byte " + range.getPosition()
-                        + " " + defect,
+                        + " " + defect + Checkpoints.CORRUPTION_REMEDY,
                 null);
     }
 

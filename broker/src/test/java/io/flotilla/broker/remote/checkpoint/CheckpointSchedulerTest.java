@@ -61,6 +61,7 @@ class CheckpointSchedulerTest implements Clock {
     private boolean marksTimeOut;
     private boolean expiryPaused;
     private int marked;
+    private int stale;
 
     CheckpointSchedulerTest() {
         change(Cluster.topic(InternalTopics.REMOTE, REMOTE, Cluster.led(1, 0, 0)));
@@ -125,12 +126,31 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     @Test
-    void offlinePartitionIsNamedAndNothingIsParkedOrExpired() {
+    void lastCompleteCheckpointStaysForSevenRetentionPeriods() {
         start(MINUTE);
+        loop.pass(MINUTE);
         elect(Cluster.ORDERS, PartitionState.NO_LEADER, 1);
+        stale = 1;
+        loop.pass(7 * RETENTION_MS);
+        assertThat(listed())
+                .allSatisfy(this::metadata)
+                .filteredOn(key -> !key.isPartial())
+                .extracting(CheckpointKey::timeMs)
+                .containsExactly(MINUTE);
+
+        loop.pass(MINUTE);
+
+        assertThat(listed()).hasSize(3).allMatch(CheckpointKey::isPartial);
+    }
+
+    @Test
+    void offlineInternalPartitionIsNamedAndNothingIsParkedOrExpired() {
+        create(InternalTopics.KV);
+        start(MINUTE);
+        elect(image.topics().named(InternalTopics.KV).orElseThrow().id(), PartitionState.NO_LEADER, 1);
 
         assertThat(CapturedLog.during(CheckpointScheduler.class, () -> loop.pass(10 * MINUTE)))
-                .anyMatch(line -> line.startsWith("[WARN]") && line.contains("orders-0 is offline"));
+                .anyMatch(line -> line.startsWith("[WARN]") && line.contains(InternalTopics.KV + "-0 is offline"));
         assertThat(parks()).isEqualTo(1);
         assertThat(listed()).hasSize(1).allSatisfy(this::metadata);
     }
@@ -353,7 +373,7 @@ class CheckpointSchedulerTest implements Clock {
                 marked = image.topics().count();
             }
             Optional.ofNullable(onceDuring.remove(request.getPhase())).ifPresent(Runnable::run);
-            response.setPartitions(marked);
+            response.setPartitions(marked).setStalePartitions(stale);
         } else if (broker == 2 && second != null) {
             return second.handle(request);
         } else if (marksTimeOut && request.getPhase() == CHECKPOINT_PHASE_MARK_STATE) {

@@ -146,6 +146,32 @@ class LogUploadsTest {
     }
 
     @Test
+    void staleLogIsThatOfItsLastCheckpointUntilItIsMarkedAgain() {
+        var leader = new SavedDirectory(1, 4_000);
+        leader.append(0, 10);
+        leader.checkpoint();
+        var expected = leader.saved().get(0).toBuilder()
+                .setStaleSinceMs(leader.last.getTimeMs())
+                .build();
+        IntStream.range(0, 50).forEach(i -> leader.append(0, 1_500));
+        leader.stale.add(SavedDirectory.id(0));
+        for (int i = 0; i < 2; i++) {
+            leader.prepare();
+            leader.commit(leader.upload(List.of()));
+            assertThat(leader.saved()).containsExactly(expected);
+            assertThat(leader.restore().get(0).logEnd()).isEqualTo(1);
+            leader.changeLeader();
+        }
+
+        leader.stale.clear();
+        leader.log(0).truncateTo(1);
+        leader.checkpoint();
+
+        assertThat(leader.saved())
+                .containsExactly(expected.toBuilder().clearStaleSinceMs().build());
+    }
+
+    @Test
     void lostIndexDoesNotStopCheckpoints() {
         var leader = new SavedDirectory(1, 1 << 20);
         leader.append(0, 10);

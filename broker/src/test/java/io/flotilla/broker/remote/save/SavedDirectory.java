@@ -45,6 +45,7 @@ final class SavedDirectory {
     final SimulatedDisk disk = new SimulatedDisk("leader");
     final LogDirectory directory = open(disk);
     final SimulatedLoop clock = new SimulatedLoop();
+    final Set<PartitionId> stale = new HashSet<>();
     private final Packs packs;
     LogUploads uploads;
     Checkpoint last = Checkpoint.getDefaultInstance();
@@ -132,12 +133,13 @@ final class SavedDirectory {
     }
 
     SaveRound.Saved upload(List<LogMark> marks) {
-        return uploads.upload(directory.openLogs().keySet(), marks).join();
+        return uploads.upload(directory.openLogs().keySet(), stale, marks).join();
     }
 
     void commit(SaveRound.Saved saved) {
         last = Checkpoint.newBuilder()
                 .setNumber(round)
+                .setTimeMs(round)
                 .addAllIndexes(saved.indexes())
                 .build();
         Set<String> named = new HashSet<>();

@@ -109,6 +109,20 @@ class SaveRoundTest {
     }
 
     @Test
+    void partitionIsCarriedForwardOnlyAfterThreeIntervalsWithoutAMark() {
+        SaveRound round = saver.begin(KEYS, 1, null, led(EPOCH + 1));
+        assertThat(after(1, round.prepare())).isCompleted();
+        assertThat(round.mayBeStale(broker.partition.id())).isFalse();
+        timers.pass(3);
+
+        assertThat(after(1_000, round.mark(led(EPOCH + 1))))
+                .as("an internal topic")
+                .isCompletedExceptionally();
+        assertThat(after(1, round.markOrCarryForward(led(EPOCH + 1)))).isCompleted();
+        assertThat(upload(round)).returns(true, SavedLog::hasStaleSinceMs).returns(0L, SavedLog::getStaleSinceMs);
+    }
+
+    @Test
     void jobsThatFinishDuringTheHoldStay() {
         broker.log().configure(LogSettings.of(Map.of("retention.share.groups", "g")));
         SaveRound round = heldRound();

@@ -19,6 +19,7 @@ import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.invariant.Predicate;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,7 @@ final class CheckpointAtomic implements Predicate {
 
     private final RemoteChecker checker;
     private final Map<CheckpointKey, Map<PartitionId, Long>> checkpoints = new LinkedHashMap<>();
+    private final Set<Map.Entry<CheckpointKey, PartitionId>> staleLogs = new HashSet<>();
     private final Map<TransactionRef, Position> decisions = new TreeMap<>();
     private final Map<TransactionRef, Position> completions = new TreeMap<>();
     /** By the value of the offset, which is unique to an application's transaction. */
@@ -57,9 +59,12 @@ final class CheckpointAtomic implements Predicate {
 
     void add(SavedCheckpoint checkpoint) {
         Map<PartitionId, Long> ends = new TreeMap<>();
-        checkpoint
-                .logs()
-                .forEach((partition, log) -> ends.put(partition, log.saved().getEndOffset()));
+        checkpoint.logs().forEach((partition, log) -> {
+            ends.put(partition, log.saved().getEndOffset());
+            if (log.saved().hasStaleSinceMs()) {
+                staleLogs.add(Map.entry(checkpoint.key(), partition));
+            }
+        });
         checkpoints.put(checkpoint.key(), ends);
     }
 
@@ -82,8 +87,11 @@ final class CheckpointAtomic implements Predicate {
         }
         boolean written = part.lastWrite().isIn(ends);
         boolean marked = part.marker().isIn(ends);
-        check(written || !decision.isIn(ends), "%s has the decision, but not the records of %s", key, part);
         check(!marked || decision.isIn(ends), "%s has the marker, but not the decision of %s", key, part);
+        if (staleLogs.contains(Map.entry(key, part.marker().partition()))) {
+            return; // it may be behind the coordinator, but never ahead
+        }
+        check(written || !decision.isIn(ends), "%s has the decision, but not the records of %s", key, part);
         check(
                 marked || completion == null || !completion.isIn(ends),
                 "%s would not resend the marker of %s",

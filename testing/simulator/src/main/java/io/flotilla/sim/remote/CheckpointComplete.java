@@ -28,12 +28,14 @@ import java.util.UUID;
 
 /**
  * A checkpoint holds a prefix of every partition, with all that was committed before its time. It lacks only deleted
- * records, and those that a record in it supersedes.
+ * records, and those that a record in it supersedes. A stale log has its own, earlier time.
  */
 final class CheckpointComplete implements Predicate {
     private final RemoteChecker checker;
     /** Each partition's high watermark, by the latest time that any broker's clock had shown. */
     private final Map<PartitionId, NavigableMap<Long, Long>> committed = new TreeMap<>();
+
+    private final Map<Long, Map<PartitionId, SavedLog>> savedLogs = new TreeMap<>();
 
     CheckpointComplete(RemoteChecker checker) {
         this.checker = checker;
@@ -43,7 +45,33 @@ final class CheckpointComplete implements Predicate {
         committed.computeIfAbsent(partition, first -> new TreeMap<>()).merge(checker.latestWallMs(), end, Math::max);
     }
 
+    /** A stale log is a user's, is counted in the key, and equals the one in the preceding checkpoint. */
+    private void verifyStale(SavedCheckpoint checkpoint) {
+        Map<PartitionId, SavedLog> logs = new TreeMap<>();
+        Map<PartitionId, SavedLog> preceding =
+                savedLogs.getOrDefault(checkpoint.key().previous(), Map.of());
+        int stale = 0;
+        for (SavedCheckpoint.Log log : checkpoint.logs().values()) {
+            PartitionId id = SavedLogs.id(log.saved());
+            SavedLog content = log.saved().toBuilder().clearStaleSinceMs().build();
+            logs.put(id, content);
+            if (log.saved().hasStaleSinceMs()) {
+                stale++;
+                checker.bucket.count("stale logs");
+                check(
+                        !checkpoint.image().isInternalTopic(checker.topicOf(id))
+                                && content.equals(preceding.getOrDefault(id, content)),
+                        "stale %s in %s is internal, or has changed",
+                        id,
+                        checkpoint.key());
+            }
+        }
+        check(stale == checkpoint.key().stalePartitions(), "%s has %d stale logs", checkpoint.key(), stale);
+        savedLogs.put(checkpoint.key().number(), logs);
+    }
+
     void verify(SavedCheckpoint checkpoint) {
+        verifyStale(checkpoint);
         for (TopicImage topic : checkpoint.image().topics().byName().values()) {
             for (int number = 0; number < topic.partitions().size(); number++) {
                 var partition = new PartitionId(topic.id(), number);
@@ -58,8 +86,11 @@ final class CheckpointComplete implements Predicate {
             }
         });
         committed.forEach((partition, times) -> {
-            var before = times.lowerEntry(checkpoint.key().timeMs());
             SavedCheckpoint.Log log = checkpoint.logs().get(partition);
+            var before = times.lowerEntry(
+                    log != null && log.saved().hasStaleSinceMs()
+                            ? log.saved().getStaleSinceMs()
+                            : checkpoint.key().timeMs());
             long end = log == null ? 0 : log.saved().getEndOffset();
             if (before != null
                     && checker.isLossless(partition)
@@ -82,7 +113,7 @@ final class CheckpointComplete implements Predicate {
         long uploaded = manifest.map(Manifests.Manifest::end).orElse(0L);
         long next = saved.getStartOffset();
         check(
-                next <= Math.max(deleted, uploaded) && uploaded <= saved.getEndOffset(),
+                next <= Math.max(deleted, uploaded) && (uploaded <= saved.getEndOffset() || saved.hasStaleSinceMs()),
                 "%s holds [%d, %d), but its manifest ends at %d",
                 name,
                 next,

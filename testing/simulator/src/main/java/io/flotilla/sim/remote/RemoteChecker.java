@@ -204,7 +204,7 @@ public final class RemoteChecker implements Predicate, RunObserver {
                 bucket.count("checkpoints");
                 complete.verify(checkpoint);
                 atomic.add(checkpoint);
-                if (key.number() % RESTORED_ONE_IN == 0) {
+                if (key.number() % RESTORED_ONE_IN == 0 || key.isPartial()) {
                     complete.verifyRestore(checkpoint, keys);
                 }
             }

@@ -2,11 +2,13 @@ package io.flotilla.system.recovery;
 
 import static io.flotilla.system.recovery.BackupTool.fails;
 import static io.flotilla.system.recovery.BackupTool.succeeds;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Iterables;
+import com.google.common.io.MoreFiles;
 import io.flotilla.broker.remote.catalog.CheckpointKey;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.Kv;
@@ -20,10 +22,12 @@ import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.RemoteFixture;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.StubQueue;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -219,6 +223,93 @@ class CheckpointRestoreTest {
         assertThat(read(twoDisks.cluster().start(), "events", 0, events.size())).isEqualTo(events);
     }
 
+    @Test
+    void corruptPartitionIsCarriedForwardAndRestoredOnlyOnRequest() throws IOException {
+        Site site = site(1, Map.of());
+        InProcessCluster cluster = site.cluster().start();
+        cluster.createTopic(new NewTopic("bills", 1, 1));
+        RemoteFixture.createTieredTopic(cluster, "events", 1, 1, Map.of());
+        Producer producer = open(new Producer(cluster.config(Map.of())));
+        send(producer, "events", "saved");
+        awaitCheckpoint("0-");
+        // Without checkpoints, so that the manifest passes the saved log.
+        restart(site, Map.of("backup.interval.ms", "0"));
+        writeUntilTiered(cluster);
+        // An open transaction is not tiered.
+        Producer open = open(new Producer(cluster.config(Map.of("transactional.id", "billing"))));
+        open.initTransactions();
+        open.beginTransaction();
+        send(open, "events", "unreadable");
+        cluster.stop(1);
+        open.close(Duration.ZERO);
+        corrupt(MoreFiles.fileTraverser().breadthFirst(cluster.data(1)), "unreadable");
+        site.tool().configure(1, false, properties(Map.of()));
+        cluster.start();
+        send(producer, "bills", "later");
+
+        String partial = awaitCheckpoint("0-");
+
+        assertThat(succeeds(site.tool().onCheckpoint("verify", 1, partial))).contains("events-0 as of 2");
+        Await.until(
+                "the metric shows it",
+                TIMEOUT,
+                () -> Scrape.of(cluster.layout().http(1)).value("flotilla_backup_stale_partitions") == 1);
+        cluster.stop(1);
+        Site copy = site(1, Map.of());
+        assertThat(fails(copy.tool().onCheckpoint("restore", 1, "latest"))).contains("partial", "last complete");
+        assertThat(succeeds(copy.tool().onCheckpoint("restore", 1, partial))).contains("events-0 as of 2");
+        assertThat(read(copy.cluster().start(), "bills", 0, 1)).containsExactly("later");
+        assertThat(read(copy.cluster(), "events", 0, 2)).startsWith("saved", "first");
+        assertThat(send(open(new Producer(copy.cluster().config(Map.of()))), "events", "new"))
+                .isGreaterThan(1);
+        assertThat(succeeds(copy.tool().onCheckpoint("verify", 1, awaitCheckpoint("1-"))))
+                .doesNotContain("partial");
+    }
+
+    @Test
+    void deletingACorruptPackRepairsLaterCheckpoints() throws IOException {
+        Site site = site(1, Map.of("remote.storage.sweep.interval.ms", "50"));
+        site.cluster().start().createTopic(new NewTopic("bills", 1, 1));
+        send(open(new Producer(site.cluster().config(Map.of()))), "bills", "unreadable");
+        awaitCheckpoint("0-");
+        // The second time, the damaged checkpoint is one that builds on no other.
+        for (int i = 0; i < 2; i++) {
+            List<Path> packs = corrupt(objects("0-", "backup"), "unreadable");
+            assertThat(fails(site.tool().onCheckpoint("verify", 1, "latest"))).contains("delete this object");
+            for (Path pack : packs) {
+                Files.delete(pack);
+            }
+            Await.until(
+                    "a checkpoint is intact",
+                    TIMEOUT,
+                    () -> site.tool().onCheckpoint("verify", 1, "latest").code() == 0);
+        }
+    }
+
+    private void restart(Site site, Map<String, String> more) {
+        site.cluster().stop(1);
+        site.tool().configure(1, false, properties(more));
+        site.cluster().start();
+    }
+
+    /** Changes the value in the files that have it, and returns those. */
+    private static List<Path> corrupt(Iterable<Path> files, String value) throws IOException {
+        List<Path> changed = new ArrayList<>();
+        for (Path file : files) {
+            String content;
+            try {
+                content = Files.isDirectory(file) ? "" : Files.readString(file, ISO_8859_1);
+            } catch (NoSuchFileException deleted) {
+                continue;
+            }
+            if (content.contains(value)) {
+                changed.add(Files.writeString(file, content.replace(value, "?".repeat(value.length())), ISO_8859_1));
+            }
+        }
+        assertThat(changed).isNotEmpty();
+        return changed;
+    }
+
     private static void invertFirstBytes(Path... objects) throws IOException {
         for (Path object : objects) {
             byte[] bytes = Files.readAllBytes(object);
@@ -227,7 +318,7 @@ class CheckpointRestoreTest {
         }
     }
 
-    private Site site(int nodes, Map<String, String> more) {
+    private Map<String, String> properties(Map<String, String> more) {
         Map<String, String> properties = RemoteFixture.properties(bucket);
         properties.putAll(Map.of(
                 "cluster.id",
@@ -241,9 +332,13 @@ class CheckpointRestoreTest {
                 "controlled.shutdown.enable",
                 "false"));
         properties.putAll(more);
+        return properties;
+    }
+
+    private Site site(int nodes, Map<String, String> more) {
         InProcessCluster cluster = open(InProcessCluster.ofNodes(nodes));
         var tool = new BackupTool(cluster);
-        cluster.layout().ids().forEach(id -> tool.configure(id, false, properties));
+        cluster.layout().ids().forEach(id -> tool.configure(id, false, properties(more)));
         return new Site(cluster, tool);
     }
 
