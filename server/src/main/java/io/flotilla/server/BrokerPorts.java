@@ -149,7 +149,7 @@ public record BrokerPorts(
             List<Path> writable = logDirs.stream().filter(Files::isWritable).toList();
             List<Path> usable = writable.isEmpty() ? logDirs : writable;
             Path next = usable.get(Math.floorMod(calls.getAndIncrement(), usable.size()));
-            return FileDisk.at(next.resolve(RemotePorts.CACHE_FOLDER));
+            return FileDisk.temporary(next.resolve(RemotePorts.CACHE_FOLDER));
         };
     }
 

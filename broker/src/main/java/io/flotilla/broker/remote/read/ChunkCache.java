@@ -1,6 +1,7 @@
 package io.flotilla.broker.remote.read;
 
 import com.google.common.math.LongMath;
+import com.google.common.primitives.Longs;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.storage.segment.DetachedSegment;
@@ -30,8 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class ChunkCache {
     static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final long READ_AHEAD_BYTES_MAX = 64 << 20;
-    private static final int CHUNKS_PER_REQUEST = 4;
+    private static final long READ_AHEAD_BYTES_MAX = 128 << 20;
+    private static final int REQUEST_CHUNKS_MIN = 4;
+    private static final int REQUEST_CHUNKS_MAX = 16;
     private static final int COPY_BYTES = 128 << 10;
 
     /** What the cache keeps on a disk that is short of space, so that reads continue. */
@@ -136,17 +138,23 @@ final class ChunkCache {
             long before = previous == null ? 0 : previous.sequentialWeight;
             entry.sequentialWeight = before + entry.weight;
             unreadWeight -= entry.weight;
-            readAhead(entry.chunk.end(), limit, Math.min(8 * before, Math.min(READ_AHEAD_BYTES_MAX, capacity() / 8)));
+            long window = Math.min(8 * before, Math.min(READ_AHEAD_BYTES_MAX, capacity() / 8));
+            readAhead(
+                    entry.chunk.end(),
+                    limit,
+                    window,
+                    Longs.constrainToRange(window / entry.weight / 2, REQUEST_CHUNKS_MIN, REQUEST_CHUNKS_MAX));
         }
         return entry.view;
     }
 
-    private void readAhead(RemoteOffset from, long limit, long weight) {
+    /** @param requestChunks grows with the window, because a store charges time and money for each request */
+    private void readAhead(RemoteOffset from, long limit, long weight, long requestChunks) {
         RemoteOffset at = from;
         for (long left = weight; left > 0 && at.offset() < limit; ) {
             Entry entry = entryAt(at);
             if (entry == null) {
-                downloadAhead(at, limit, left);
+                downloadAhead(at, limit, left, requestChunks);
                 return;
             }
             touch(entry);
@@ -156,13 +164,13 @@ final class ChunkCache {
     }
 
     /** A failure is left to the read that needs the chunk. */
-    private void downloadAhead(RemoteOffset at, long limit, long weight) {
+    private void downloadAhead(RemoteOffset at, long limit, long weight, long requestChunks) {
         if (!mayReadAhead(0)) {
             return;
         }
         var unused = footers.chunksFrom(at).thenAccept(chunks -> {
             List<Chunk> missing = chunks.stream()
-                    .limit(CHUNKS_PER_REQUEST)
+                    .limit(requestChunks)
                     .takeWhile(chunk -> chunk.start().offset() < limit && entryAt(chunk.start()) == null)
                     .toList();
             while (!missing.isEmpty()
@@ -177,7 +185,7 @@ final class ChunkCache {
                 }
             }
             if (entryAt(at) != null) {
-                readAhead(at, limit, weight);
+                readAhead(at, limit, weight, requestChunks);
             }
         });
     }

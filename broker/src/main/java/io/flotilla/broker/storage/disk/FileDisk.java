@@ -63,6 +63,11 @@ public final class FileDisk implements Disk {
         return at(directory, SyncWatch.NONE, new OpenFileCache(PRIVATE_CACHE_FILES));
     }
 
+    /** For files that need not survive a crash. They are never fsynced, not even when their descriptor is evicted. */
+    public static FileDisk temporary(Path directory) {
+        return at(directory, skipped -> {}, new OpenFileCache(PRIVATE_CACHE_FILES));
+    }
+
     /** Like {@link #at(Path)}, with timed fsyncs and a cache that other disks may share. */
     public static FileDisk at(Path directory, SyncWatch syncs, OpenFileCache cache) {
         var root = directory.toAbsolutePath().normalize();

@@ -4,6 +4,6 @@ package io.flotilla.broker.storage.disk;
 public interface SyncWatch {
     SyncWatch NONE = Runnable::run;
 
-    /** Runs the fsync once, and propagates its exceptions. */
+    /** Runs the fsync once, unless the file is temporary, and propagates its exceptions. */
     void around(Runnable sync);
 }

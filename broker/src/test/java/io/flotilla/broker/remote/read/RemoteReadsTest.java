@@ -42,7 +42,7 @@ class RemoteReadsTest {
                 .isEqualTo(bucket.objects.values().stream()
                         .mapToLong(bytes -> bytes.length)
                         .sum());
-        assertThat(bucket.requests).isLessThan(640 / 3);
+        assertThat(bucket.requests).isLessThan(640 / 10);
         assertThat(roundTrips).as("a plain download takes 10").isLessThanOrEqualTo(14);
     }
 
