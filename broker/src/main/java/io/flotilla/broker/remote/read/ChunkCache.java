@@ -151,15 +151,21 @@ final class ChunkCache {
     /** @param requestChunks grows with the window, because a store charges time and money for each request */
     private void readAhead(RemoteOffset from, long limit, long weight, long requestChunks) {
         RemoteOffset at = from;
-        for (long left = weight; left > 0 && at.offset() < limit; ) {
-            Entry entry = entryAt(at);
-            if (entry == null) {
-                downloadAhead(at, limit, left, requestChunks);
-                return;
+        long left = weight;
+        Entry first = entryAt(from);
+        for (Entry entry :
+                entries.tailMap(first == null ? from : first.chunk.start()).values()) {
+            if (left <= 0
+                    || at.offset() >= limit
+                    || (entry != first && !entry.chunk.start().equals(at))) {
+                break;
             }
             touch(entry);
             left -= entry.weight;
             at = entry.chunk.end();
+        }
+        if (left > 0 && at.offset() < limit) {
+            downloadAhead(at, limit, left, requestChunks);
         }
     }
 

@@ -6,26 +6,23 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A copy of batches, in a folder of its own, that is read like a log of one segment. It belongs to no log and is never
+ * A copy of batches, in a file of its own, that is read like a log of one segment. It belongs to no log and is never
  * fsynced, so its failures affect only its readers. One thread at a time fills it; any may then read or delete it.
  */
 public final class DetachedSegment {
     private static final int INDEX_INTERVAL_BYTES = 16 << 10;
 
     private final Disk disk;
-    private final String folder;
     private final LogSegment segment;
     private final TruncationTracker tracker = new TruncationTracker();
 
-    public DetachedSegment(Disk disk, String folder, long baseOffset) {
+    public DetachedSegment(Disk disk, String path, long baseOffset) {
         this.disk = disk;
-        this.folder = folder;
-        this.segment = LogSegment.planned(disk, folder, baseOffset, INDEX_INTERVAL_BYTES);
+        this.segment = LogSegment.detached(disk, path, baseOffset, INDEX_INTERVAL_BYTES);
     }
 
     public synchronized void append(ByteBuffer bytes) {
         if (!segment.exists() && !segment.isReplaced()) {
-            disk.createDirectory(folder);
             segment.createFile();
         }
         segment.append(bytes);
@@ -72,7 +69,6 @@ public final class DetachedSegment {
             segment.markReplaced();
             segment.releaseFromLog();
             disk.deleteIfExists(segment.path());
-            disk.deleteIfExists(folder);
         }
     }
 }

@@ -91,6 +91,9 @@ public final class LogSegment {
 
     private volatile boolean releasedByLog;
 
+    /** It has no index file, and {@code folder} is its own path. */
+    private boolean detached;
+
     /** Guarded by this: the file was renamed to {@code .deleted}. */
     private boolean markedDeleted;
 
@@ -122,6 +125,13 @@ public final class LogSegment {
         return segment;
     }
 
+    /** As {@link #planned}, for a {@link DetachedSegment}. */
+    static LogSegment detached(Disk disk, String path, long baseOffset, int indexIntervalBytes) {
+        var segment = planned(disk, path, baseOffset, indexIntervalBytes);
+        segment.detached = true;
+        return segment;
+    }
+
     /** An existing file, to be loaded with {@link #restore} or {@link #indexBatch}. */
     public static LogSegment existing(Disk disk, String folder, long baseOffset, int indexIntervalBytes) {
         return new LogSegment(disk, folder, baseOffset, indexIntervalBytes, true);
@@ -134,7 +144,9 @@ public final class LogSegment {
     /** Creates the file unless it exists, deleting any stale index left by a power loss. */
     public synchronized void createFile() {
         if (!exists) {
-            deleteIndexFile();
+            if (!detached) {
+                deleteIndexFile();
+            }
             file = disk.create(path());
             exists = true;
         }
@@ -359,7 +371,7 @@ public final class LogSegment {
     }
 
     public String path() {
-        return folder + "/" + LogFileNames.name(baseOffset, LogFileNames.SEGMENT);
+        return detached ? folder : folder + "/" + LogFileNames.name(baseOffset, LogFileNames.SEGMENT);
     }
 
     /** Writes a region at the end; {@link #indexBatch} each of its batches after that. */

@@ -217,7 +217,7 @@ class RemoteReadsTest {
     void corruptCopyIsDownloadedAgain() {
         addObjects(1, 1, 100);
         try (LogSlice slice = read(0).read(0, 1, 2)) {
-            disk.flipBit("chunk0/" + disk.list("chunk0").get(0), 200, 0);
+            disk.flipBit("chunk0", 200, 0);
             assertThatThrownBy(() -> VerifiedSlice.of(slice)).isInstanceOf(CorruptLogException.class);
         }
         loop.run();
