@@ -12,6 +12,7 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,7 +112,6 @@ public final class RemoteCommand implements Callable<Integer> {
             cluster.configure(bucket.nodeProperties(prefix));
             start(cluster, TIERED);
             double cpu = fill(cluster, mib);
-            int checkpoints = bucket.keys(prefix, "/checkpoints/").size();
             if (mib == historyMib) {
                 print("result produce-cpu remote=s3 flotilla=%.2f unit=s/GiB", cpu);
                 if (parts.contains(Part.READ)) {
@@ -119,11 +119,13 @@ public final class RemoteCommand implements Callable<Integer> {
                 }
             }
             if (parts.contains(Part.RECOVERY)) {
+                int totalMib = mib + fillActiveSegment(cluster);
+                int checkpoints = bucket.keys(prefix, "/checkpoints/").size();
                 await(
                         "a checkpoint of all records",
                         () -> bucket.keys(prefix, "/checkpoints/").size() > checkpoints + 1);
                 print("result replace-broker history-mib=%d flotilla=%.1f unit=s", mib, replaceBroker(cluster));
-                print("result restore history-mib=%d flotilla=%.1f unit=s", mib, restore(cluster, mib));
+                print("result restore history-mib=%d flotilla=%.1f unit=s", mib, restore(cluster, totalMib));
             }
             cluster.measured();
         }
@@ -159,6 +161,14 @@ public final class RemoteCommand implements Callable<Integer> {
         await(
                 "the deletion of the rolled segments",
                 () -> cluster.segments(TOPIC).size() <= NODES);
+    }
+
+    /** A recovery copies the active segment, so it gets the same size for every history. Returns the MiB added. */
+    private int fillActiveSegment(Cluster cluster) throws IOException {
+        long sizeBytes = Files.size(cluster.segments(TOPIC).get(0));
+        int mib = 1 + (Math.floorMod(SEGMENT_BYTES / 2 - sizeBytes, SEGMENT_BYTES) >> 20);
+        produce(cluster, mib);
+        return mib;
     }
 
     /** Stops two segments before the end, so that no record is local. */
