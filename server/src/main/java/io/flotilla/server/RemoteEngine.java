@@ -82,6 +82,7 @@ final class RemoteEngine {
                 manifests,
                 base.ports.readers(),
                 base.clock,
+                base.topicNames::find,
                 base.config.storage().freeBytesMin()));
         wireManifests();
 

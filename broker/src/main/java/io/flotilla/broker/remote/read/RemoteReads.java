@@ -12,6 +12,8 @@ import io.flotilla.broker.storage.segment.ReadClass;
 import io.flotilla.broker.storage.segment.TimestampedOffset;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.FindObjects;
@@ -24,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** A broker's {@link RemoteReader}: limits how long clients wait for the cache, and translates its failures. */
@@ -51,6 +54,7 @@ public final class RemoteReads implements RemoteReader {
             ManifestClient manifests,
             LogReaders readers,
             Clock clock,
+            Function<TopicId, Optional<String>> topicNames,
             long freeBytesMin) {}
 
     public RemoteReads(Ports ports) {
@@ -211,7 +215,13 @@ public final class RemoteReads implements RemoteReader {
 
     /** Also logs the reason, because Kafka's protocol carries only the code. */
     private void fail(RemoteOffset at, CompletableFuture<?> result, String reason, int retryAfterMs) {
-        String message = "cannot read " + at + " from remote storage: " + reason;
+        PartitionId id = at.partition();
+        String partition = ports.topicNames()
+                .apply(id.topic())
+                .map(name -> name + "-" + at.id().getPartition())
+                .orElseGet(id::toString);
+        String message =
+                "cannot read offset " + at.offset() + " of partition " + partition + " from remote storage: " + reason;
         warning.warn(message);
         errors.addAndGet(result.isDone() ? 0 : 1);
         result.completeExceptionally(FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, message)

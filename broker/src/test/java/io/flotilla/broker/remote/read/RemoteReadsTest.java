@@ -21,6 +21,7 @@ import io.flotilla.proto.internal.v1.RemoteAbort;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -137,7 +138,10 @@ class RemoteReadsTest {
         bucket.objects.firstEntry().getValue()[bucket.manifest.get(0).getSizeBytes() / 2 - 10] ^= 1;
         LongStream.of(0, 2, 4, 8).forEach(this::read);
 
-        assertThat(failure(6).message()).contains(bucket.uri(bucket.objects.firstKey()) + " is corrupt", "offset 6");
+        assertThat(failure(6).message())
+                .contains(
+                        bucket.uri(bucket.objects.firstKey()) + " is corrupt",
+                        "offset 6 of partition orders-" + ID.getPartition());
     }
 
     @Test
@@ -265,8 +269,8 @@ class RemoteReadsTest {
     private RemoteReads open(long cacheBytes, long freeBytesMin) {
         var ports =
                 new RemotePorts(bucket, new RemoteSettings(1 << 20, 1, 1, cacheBytes, 0, 0), loop, loop, () -> disk);
-        return new RemoteReads(
-                new RemoteReads.Ports("cluster", ports, bucket, new LogReaders(loop, loop), loop, freeBytesMin));
+        return new RemoteReads(new RemoteReads.Ports(
+                "cluster", ports, bucket, new LogReaders(loop, loop), loop, id -> Optional.of("orders"), freeBytesMin));
     }
 
     private void addObjects(int count, int chunks, int valueBytes) {
