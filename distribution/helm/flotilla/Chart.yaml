@@ -1,0 +1,7 @@
+apiVersion: v2
+name: flotilla
+description: A Kafka-compatible distributed log
+type: application
+version: 0.4.0-SNAPSHOT
+appVersion: 0.4.0-SNAPSHOT
+kubeVersion: ">=1.30.0-0"

@@ -1,0 +1,40 @@
+{{- /* A preStop hook cannot refuse, and a drain can outlast any grace period. Scaling to 0 only stops the cluster. */}}
+{{- if .Values.scaleDownPolicy.enabled }}
+{{- $name := include "flotilla.fullname" . }}
+{{- $policy := printf "%s.%s.scale-down.flotilla.io" $name .Release.Namespace -}}
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $policy }}
+  labels: {{- include "flotilla.labels" . | nindent 4 }}
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: {{ quote .Release.Namespace }}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [statefulsets, statefulsets/scale]
+        resourceNames: [{{ quote $name }}]
+  variables:
+    - {name: before, expression: "has(oldObject.spec.replicas) ? oldObject.spec.replicas : 0"}
+    - {name: after, expression: "has(object.spec.replicas) ? object.spec.replicas : 0"}
+  validations:
+    - expression: >-
+        variables.after == 0
+        || (variables.after >= variables.before && variables.after >= {{ .Values.replicas }})
+        || (has(object.metadata.annotations) && 'flotilla.io/replicas' in object.metadata.annotations
+        && object.metadata.annotations['flotilla.io/replicas'] == string(variables.after))
+      message: brokers must be drained before they are removed; use helm upgrade --set replicas=N
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $policy }}
+  labels: {{- include "flotilla.labels" . | nindent 4 }}
+spec:
+  policyName: {{ $policy }}
+  validationActions: [Deny]
+{{- end }}

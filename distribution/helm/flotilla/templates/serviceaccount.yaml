@@ -1,0 +1,9 @@
+{{- if not .Values.serviceAccount.name -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "flotilla.metadata" (list . "") | nindent 2 }}
+  {{- with .Values.serviceAccount.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+{{- end }}
