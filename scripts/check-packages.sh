@@ -5,7 +5,7 @@
 # Usage: check-packages.sh [--dist DIR] [CHECK]...
 #
 #   --dist DIR  check these packages instead of building them
-#   CHECK       tar or deb (default: both)
+#   CHECK       tar, deb or chart (default: all)
 #
 # It needs root on Debian and a container engine, and takes about six minutes.
 set -euo pipefail
@@ -16,12 +16,12 @@ dist='' checks=()
 while [ $# -gt 0 ]; do
   case "$1" in
     --dist) dist=$(realpath "${2:?--dist needs a directory}"); shift 2 ;;
-    tar | deb) checks+=("$1"); shift ;;
+    tar | deb | chart) checks+=("$1"); shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) die "unknown option '$1'; see --help" ;;
   esac
 done
-[ ${#checks[@]} -gt 0 ] || checks=(tar deb)
+[ ${#checks[@]} -gt 0 ] || checks=(tar deb chart)
 [ "$(id -u)" = 0 ] || die "run this as root"
 ensure_tools
 
@@ -132,11 +132,23 @@ check_deb() {
   say "ok: the .deb installed, ran and purged, and left its data"
 }
 
+check_chart() {
+  use_helm || die "checking the chart needs helm or micromamba"
+  helm lint --quiet --strict --kube-version 1.30.0 "$dist"/*.tgz
+  helm template flotilla --kube-version 1.30.0 "$dist"/*.tgz >"$work/manifests"
+  grep -q '^  lib.sh: ' "$work/manifests" || die "the packaged chart lacks its scripts"
+  say "ok: Helm rendered the packaged chart"
+}
+
 if [ -z "$dist" ]; then
   git clone --quiet "file://$FLOTILLA_ROOT" "$work/clone"
   "$work/clone/scripts/package.sh"
   dist=$work/clone/dist
 fi
 for check in "${checks[@]}"; do
-  if [ "$check" = tar ]; then check_tar; else check_deb; fi
+  case $check in
+    tar) check_tar ;;
+    deb) check_deb ;;
+    chart) check_chart ;;
+  esac
 done

@@ -256,3 +256,13 @@ fetch_seaweedfs() {
   local prefix=$FLOTILLA_ROOT/target/seaweedfs
   [ -x "$prefix/bin/weed" ] || micromamba create -q -y -p "$prefix" --override-channels -c conda-forge seaweedfs=4.18
 }
+
+# Puts conda-forge's Helm first on the PATH, if it can be installed. Fails if there is no helm at all.
+use_helm() {
+  local prefix=$FLOTILLA_ROOT/target/helm
+  if ! [ -x "$prefix/bin/helm" ] && command -v micromamba >/dev/null; then
+    micromamba create -q -y -p "$prefix" --override-channels -c conda-forge kubernetes-helm=4.2.0
+  fi
+  PATH=$prefix/bin:$PATH
+  command -v helm >/dev/null
+}

@@ -5,6 +5,7 @@
 #
 #   dist/flotilla-VERSION.tar.gz    the flotilla command, the cluster scripts, .proto files and docs
 #   dist/flotilla_VERSION_all.deb   the same for Debian and Ubuntu, with a systemd unit
+#   dist/flotilla-VERSION.tgz       the Helm chart
 #   dist/maven/                     a Maven repository with the client, the stubs and the test kit
 #   dist/SHA256SUMS
 #
@@ -24,5 +25,8 @@ if ! mvn -B -ntp -T 1C -Pdist -Dmaven.test.skip=true -Dmaven.install.skip=true -
   die "the build failed; Maven's output is in run/package.log"
 fi
 cp distribution/target/*.tar.gz distribution/target/*.deb dist
-(cd dist && sha256sum -- *.tar.gz *.deb >SHA256SUMS)
+# A packaged chart is a plain archive, so the build does not need Helm.
+version=$(sed -n 's/^version: //p' distribution/helm/flotilla/Chart.yaml)
+tar -czf "dist/flotilla-$version.tgz" -C distribution/helm --owner=0 --group=0 --exclude=flotilla/ci flotilla
+(cd dist && sha256sum -- *.tar.gz *.deb *.tgz >SHA256SUMS)
 du -sh dist/*
