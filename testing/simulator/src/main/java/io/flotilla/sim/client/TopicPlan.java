@@ -20,6 +20,9 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
     /** The only topic with unclean.leader.election.enable. Some runs with remote storage have it. */
     public static final TopicPlan UNCLEAN = new TopicPlan("unclean", 1, 2, 1, Durability.SYNCED);
 
+    /** Some runs with remote storage have it, for partial checkpoints. */
+    public static final TopicPlan UNREPLICATED = new TopicPlan("unreplicated", 1, 1, 1, Durability.SYNCED);
+
     /** The topic and the share group of the optional queue, which CreateQueue creates. */
     public static final String QUEUE = "jobs";
 

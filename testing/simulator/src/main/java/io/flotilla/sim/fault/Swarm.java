@@ -105,6 +105,7 @@ public final class Swarm {
             new Independent(BucketFault.OUTAGE, "bucket outages", 2, 50_000),
             new Independent(LostCoordinator.OF_MANIFESTS, "lost manifest coordinators", 3, 50_000),
             new Independent(new SlowCheckpoints(), "slow checkpoints", 1, 8_000),
+            new Independent(new OfflinePartition(), "offline partitions", 1, 12_000),
             new Independent(new UncleanElection(), "unclean elections", 1, 40_000),
             new Independent(new ElectedPreferred(), "moved uploaders", 2, 10_000),
             new Independent(new DeletedRecords(), "remote deletions", 3, 20_000),
@@ -236,7 +237,7 @@ public final class Swarm {
     }
 
     private void injectOnce(Fault fault) {
-        if (!paused && fault.inject(context)) {
+        if (!paused && !OfflinePartition.excludes(fault, context) && fault.inject(context)) {
             context.countInjected(fault.kind());
         }
     }

@@ -127,7 +127,7 @@ public final class Simulation {
                 workload.transactional() ? Optional.of(new TransactionChecker(cluster)) : Optional.empty();
         transactionChecker.ifPresent(each -> predicates.addAll(each.predicates()));
         listen();
-        List<TopicPlan> plans = workload.topics(random, settings.nodes().size());
+        List<TopicPlan> plans = workload.topics(seed, random, settings.nodes().size());
         plans.forEach(operator::want);
         this.topics = plans.size() + workload.otherTopics();
         List<PartitionName> names =

@@ -179,7 +179,7 @@ public record Workload(
     }
 
     /** Draws the topics. Transactions get at least two partitions. */
-    List<TopicPlan> topics(Random random, int nodes) {
+    List<TopicPlan> topics(long seed, Random random, int nodes) {
         if (jobs || mirror) {
             return List.of(new TopicPlan("topic0", 1, 3, 2, Durability.SYNCED));
         }
@@ -189,6 +189,9 @@ public record Workload(
             TopicPlan second = random.nextInt(3) == 0
                     ? TopicPlan.UNCLEAN
                     : new TopicPlan("topic1", 1, any.replicas(), any.minIsr(), any.durability());
+            if (seed % 6 == 3) {
+                second = TopicPlan.UNREPLICATED;
+            }
             var first = new TopicPlan("topic0", any.partitions(), 3, 2, Durability.SYNCED);
             return compacted ? TopicPlan.withACompacted(List.of(first, second, first)) : List.of(first, second);
         }
