@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.manifest.CurrentGeneration;
+import io.flotilla.broker.coordinator.manifest.Heartbeats;
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.remote.checkpoint.CheckpointHandler;
@@ -33,6 +34,7 @@ final class CheckpointEngine implements MetricGroup {
             BrokerContext base,
             CoordinatorHost.Hosted<ManifestCoordinator> manifests,
             CurrentGeneration generation,
+            Heartbeats heartbeats,
             LogSaver saver,
             TransactionEngine transactions) {
         var router = manifests.serve(
@@ -51,6 +53,7 @@ final class CheckpointEngine implements MetricGroup {
                         .toCompletableFuture(),
                 generation,
                 () -> manifests.coordinator.retain(0, NO_CHANGE),
+                heartbeats::requireUnused,
                 (broker, request, timeoutMs) ->
                         router.send(new InFlightCalls.Target(broker, List.of()), request, timeoutMs));
         this.scheduler = new CheckpointScheduler(ports);

@@ -91,7 +91,7 @@ final class RemoteEngine {
         wireReads();
 
         saver = newSaver();
-        wireBackup(new CheckpointEngine(base, hosted, generation, saver, transactions));
+        wireBackup(new CheckpointEngine(base, hosted, generation, heartbeats, saver, transactions));
     }
 
     /** Replaces the uploads on a broker that has no object store. */

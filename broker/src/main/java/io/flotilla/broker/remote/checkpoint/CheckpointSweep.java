@@ -48,13 +48,15 @@ record CheckpointSweep(
                         DELETES_IN_FLIGHT,
                         object -> CheckpointKey.parse(object)
                                 .filter(key -> key.number() < confirmed && !kept.contains(key))
-                                .isPresent()));
+                                .isPresent()))
+                .thenCompose(done -> namedByOldest())
+                .thenCompose(named -> deleteUnnamed(named, ""));
         for (String generation : ports.image().get().remote().adopted()) {
             var adopted = new Checkpoints(
                     checkpoints.store(), new ObjectKeys(checkpoints.keys().clusterId(), generation));
             chain = chain.thenCompose(done -> deleteAdopted(adopted));
         }
-        return chain.thenCompose(done -> namedByOldest()).thenCompose(named -> deleteUnnamed(named, ""));
+        return chain;
     }
 
     private CompletableFuture<?> checkNewest() {
@@ -89,10 +91,10 @@ record CheckpointSweep(
         });
     }
 
-    /** Oldest first, because each key invalidates earlier ones. With backups off, they must have expired. */
+    /** Oldest first, because each key invalidates earlier ones. Without a complete one here, they must have expired. */
     private CompletableFuture<?> deleteAdopted(Checkpoints adopted) {
         RemoteSettings settings = ports.remote().settings();
-        long expiredMs = retained.isEmpty()
+        long expiredMs = retained.stream().allMatch(CheckpointKey::isPartial)
                 ? ports.clock().expiryMs() - settings.backupRetentionMs()
                 : ports.clock().wallMs() - RUNNING_INTERVALS * settings.backupIntervalMs();
         return adopted.objects().thenCompose(objects -> {
@@ -105,7 +107,9 @@ record CheckpointSweep(
                                 + " stop this one",
                         adopted.keys().generation());
             }
-            return delete(objects, 1, key -> due);
+            List<String> deleted =
+                    due && !objects.isEmpty() ? List.of(adopted.keys().generation()) : List.of();
+            return ports.requireUnused().apply(deleted).thenCompose(done -> delete(objects, 1, key -> due));
         });
     }
 

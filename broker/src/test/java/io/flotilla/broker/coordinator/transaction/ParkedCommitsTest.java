@@ -162,6 +162,7 @@ class ParkedCommitsTest {
                 null,
                 () -> Optional.of(new ObjectKeys("c1", "0-a")),
                 null,
+                null,
                 null);
         var saver = new LogSaver(remote, id -> Optional.empty(), loop, UUID::randomUUID);
         return new CheckpointHandler(ports, loop, saver, coordinator, null);

@@ -62,6 +62,7 @@ class CheckpointSchedulerTest implements Clock {
     private boolean expiryPaused;
     private int marked;
     private int stale;
+    private String used = "";
 
     CheckpointSchedulerTest() {
         change(Cluster.topic(InternalTopics.REMOTE, REMOTE, Cluster.led(1, 0, 0)));
@@ -255,6 +256,24 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     @Test
+    void adoptedCheckpointsStayWhileTheirGenerationIsInUse() {
+        String adopted = new CheckpointKey(1, 0, 0, 1).in(new ObjectKeys("c1", "0-adopted"));
+        store.objects.put(adopted, new byte[1]);
+        used = "0-adopted";
+        start(MINUTE);
+        loop.pass(6 * MINUTE);
+        create("second");
+        loop.pass(6 * MINUTE);
+        assertThat(store.objects).containsKey(adopted);
+        assertThat(objects(KEYS.backup())).as("this generation is still swept").hasSize(1);
+
+        used = "";
+        loop.pass(MINUTE);
+
+        assertThat(store.objects).doesNotContainKey(adopted);
+    }
+
+    @Test
     void adoptedCheckpointsStayWhileTheirClusterTakesMore() {
         var original = new ObjectKeys("c1", "0-adopted");
         start(MINUTE);
@@ -360,6 +379,9 @@ class CheckpointSchedulerTest implements Clock {
                 },
                 () -> Optional.of(KEYS),
                 () -> leadership,
+                generations -> generations.contains(used)
+                        ? CompletableFuture.failedFuture(CheckpointRound.failure("in use"))
+                        : CompletableFuture.completedFuture(true),
                 this::respond);
     }
 
