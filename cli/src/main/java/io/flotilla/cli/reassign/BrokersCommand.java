@@ -58,6 +58,18 @@ public final class BrokersCommand implements Callable<Integer> {
         private @Nullable Integer decommission;
 
         @Option(
+                names = "--drain-above",
+                paramLabel = "ID",
+                description = "drain all brokers with a higher id and rebalance the others, before scaling down")
+        private @Nullable Integer drainAbove;
+
+        @Option(
+                names = "--remove-above",
+                paramLabel = "ID",
+                description = "as --drain-above; then wait until those brokers have stopped, and unregister them")
+        private @Nullable Integer removeAbove;
+
+        @Option(
                 names = "--rebalance",
                 description = "even out the replicas and leaders of the brokers, with few rack-aware moves")
         private boolean rebalance;
@@ -90,6 +102,8 @@ public final class BrokersCommand implements Callable<Integer> {
             throw new CommandFailure("--throttle " + throttle + ": must be at least 1");
         } else if (dryRun && (action.cordon != null || action.uncordon != null)) {
             throw new CommandFailure("--dry-run needs --drain, --decommission or --rebalance");
+        } else if ((dryRun || throttle != null) && (action.drainAbove != null || action.removeAbove != null)) {
+            throw new CommandFailure("--dry-run and --throttle need --drain, --decommission or --rebalance");
         }
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             var operations = new BrokerOperations(admin, out(), throttle, dryRun);
@@ -101,6 +115,10 @@ public final class BrokersCommand implements Callable<Integer> {
                 return operations.drain(action.drain);
             } else if (action.decommission != null) {
                 return operations.decommission(action.decommission);
+            } else if (action.drainAbove != null) {
+                return new ScaleDown(admin, out(), action.drainAbove).drain();
+            } else if (action.removeAbove != null) {
+                return new ScaleDown(admin, out(), action.removeAbove).remove();
             }
             return action.rebalance ? operations.rebalance(movesMax) : describe(admin);
         }
