@@ -4,6 +4,7 @@ import io.flotilla.broker.request.network.PeerTransport;
 import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.backup.NodeDirectories;
@@ -180,13 +181,20 @@ final class Node implements AutoCloseable {
                 clock);
         Executor pageThreads = threads.onDemand("http", HTTP_THREADS_MAX);
         var stopCheck = new StopCheck(config, clock, security::openChannel, () -> Optional.ofNullable(broker));
+        var catchUpCheck = new CatchUpCheck(
+                config,
+                stopCheck,
+                () -> Optional.ofNullable(broker)
+                        .filter(role -> security.isCaughtUp())
+                        .map(BrokerRole::image)
+                        .orElse(MetadataImage.EMPTY));
         boolean servesApi = config.broker() && config.httpApi().enabled();
         config.listeners()
                 .http()
                 .ifPresent(endpoint -> opened(HttpListener.open(
                         endpoint,
                         () -> new Router(
-                                pages.all(stopCheck),
+                                pages.all(stopCheck, catchUpCheck),
                                 pageThreads,
                                 Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
                                         .toList()),

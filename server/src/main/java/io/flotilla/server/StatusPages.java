@@ -64,11 +64,20 @@ final class StatusPages {
         return now;
     }
 
-    List<Page> all(StopCheck stopCheck) {
+    private Page.Response caughtUp(CatchUpCheck check) {
+        List<String> reasons = roles().stream()
+                .filter(role -> !role.ready())
+                .map(role -> role.name() + ": " + role.notReadyReason())
+                .toList();
+        return health.caughtUp(stopping ? reasons : check.causes(reasons));
+    }
+
+    List<Page> all(StopCheck stopCheck, CatchUpCheck catchUpCheck) {
         return List.of(
                 new Page("/metrics", () -> new Page.Response(200, MetricsPage.CONTENT_TYPE, metrics.render())),
                 new Page("/health/live", health::live),
                 new Page("/health/ready", health::ready),
+                new Page("/health/caught-up", () -> caughtUp(catchUpCheck)),
                 new Page("/health/safe-to-stop", () -> health.safeToStop(stopCheck.causes())));
     }
 }

@@ -54,12 +54,17 @@ final class StopCheck {
 
     /** Why stopping is not safe; empty if it is. Blocks for up to 4 s. */
     List<String> causes() {
+        return checkQuorum(this::causes);
+    }
+
+    /** The causes that a check finds in the active controller's view of the quorum, or why there is no such view. */
+    List<String> checkQuorum(Function<DescribeQuorumResponse, List<String>> check) {
         if (!checks.tryAcquire()) {
             return List.of(CONCURRENT_CHECKS_MAX + " checks are already running; retry");
         }
         try {
             return describeQuorum()
-                    .map(this::causes)
+                    .map(check)
                     .orElse(List.of("no active controller responds, so the state of the cluster is unknown"));
         } finally {
             checks.release();

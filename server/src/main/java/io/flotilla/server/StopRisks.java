@@ -74,15 +74,19 @@ final class StopRisks {
      */
     static Optional<String> ofQuorum(int nodeId, List<QuorumNode> voters, long silenceMsMax) {
         List<Integer> ids = voters.stream().map(QuorumNode::getNodeId).toList();
-        List<Integer> remaining = voters.stream()
-                .filter(voter -> voter.getLastContactMs() >= 0 && voter.getLastContactMs() <= silenceMsMax)
-                .filter(voter -> voter.getLag() >= 0 && voter.getLag() <= VOTER_LAG_MAX)
-                .map(QuorumNode::getNodeId)
-                .filter(id -> id != nodeId)
-                .toList();
+        List<Integer> remaining =
+                inSync(voters, silenceMsMax).stream().filter(id -> id != nodeId).toList();
         return !ids.contains(nodeId) || remaining.size() > ids.size() / 2
                 ? Optional.empty()
                 : Optional.of("the metadata quorum would lose its majority: of the voters " + ids + ", only "
                         + remaining + " would be up and in sync");
+    }
+
+    static List<Integer> inSync(List<QuorumNode> voters, long silenceMsMax) {
+        return voters.stream()
+                .filter(voter -> voter.getLastContactMs() >= 0 && voter.getLastContactMs() <= silenceMsMax)
+                .filter(voter -> voter.getLag() >= 0 && voter.getLag() <= VOTER_LAG_MAX)
+                .map(QuorumNode::getNodeId)
+                .toList();
     }
 }

@@ -58,6 +58,11 @@ public final class Health {
         return response(causes.isEmpty(), causes.isEmpty() ? "safe to stop" : "not safe to stop", List.of(), causes);
     }
 
+    /** 200 if the node has nothing to catch up on, otherwise 503 with the causes. */
+    public Response caughtUp(List<String> causes) {
+        return response(causes.isEmpty(), causes.isEmpty() ? "caught up" : "not caught up", List.of(), causes);
+    }
+
     private Response response(boolean healthy, String status, List<Role> now, List<String> causes) {
         StringWriter body = new StringWriter();
         try (JsonGenerator json = JSON.createGenerator(body).useDefaultPrettyPrinter()) {

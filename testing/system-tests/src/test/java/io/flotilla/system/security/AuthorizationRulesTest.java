@@ -170,6 +170,7 @@ class AuthorizationRulesTest {
             """);
 
     private static final Map<String, Rule> HTTP = table("""
+            public: GET /health/caught-up
             public: GET /health/live, GET /health/ready, GET /health/safe-to-stop, GET /, GET /console/{file}
             authenticated: GET /v1/openapi.yaml, GET /v1/cluster, GET /v1/principal
             topic.ALTER: POST /v1/topics/{topic}/partitions
@@ -388,8 +389,12 @@ class AuthorizationRulesTest {
 
     @Test
     void everyHttpRouteFollowsItsRule() throws Exception {
-        List<String> routes = new ArrayList<>(
-                List.of("GET /metrics", "GET /health/live", "GET /health/ready", "GET /health/safe-to-stop"));
+        List<String> routes = new ArrayList<>(List.of(
+                "GET /metrics",
+                "GET /health/live",
+                "GET /health/ready",
+                "GET /health/caught-up",
+                "GET /health/safe-to-stop"));
         var api = new HttpApi(new HttpApiConfig(true, Set.of(), 2), true, Runnable::run, new SystemClock());
         Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
                 .forEach(route -> routes.add(route.method() + " " + route.path()));
