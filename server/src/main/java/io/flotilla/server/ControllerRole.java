@@ -164,14 +164,17 @@ final class ControllerRole implements AutoCloseable {
         ExecutorService pool = threads.pool("quorum");
         ScheduledExecutorService timer = threads.single("quorum-timer");
         var leadership = new LeadershipNotifier(active, feed, () -> staleCheck.mayLead(metadata));
+        var rejoin = new VoterRejoin(config, discovery, security);
         MetadataRaft member = MetadataRaft.start(
-                raftConfig(config, discovery.quorum()),
+                rejoin.prepare(raftConfig(config)),
                 new ControllerState(metadata, threads.latestOnly("metadata-digest")::execute),
                 new RaftRuntime(pool, timer, faultHandler, leadership).withTls(security.raft()),
                 joinGate);
         raft.set(member);
         active.whenBrokerIsAhead((broker, revision) -> staleCheck.onBrokerAhead(member, metadata, broker, revision));
-        logIfWaiting(config, member);
+        if (!rejoin.finishInBackground(member, threads, faultHandler)) {
+            logIfWaiting(config, member);
+        }
         Runnable check = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
         every(SUPERSEDED_CHECK_MS, timer, () -> pool.execute(check));
         commands.attach(member);
@@ -396,7 +399,7 @@ final class ControllerRole implements AutoCloseable {
                 .build();
     }
 
-    private static RaftConfig raftConfig(NodeConfig config, UUID quorumId) {
+    private static RaftConfig raftConfig(NodeConfig config) {
         NodeConfig.Quorum quorum = config.quorum();
         List<Voter> voters = quorum.voters().entrySet().stream()
                 .map(voter -> new Voter(
@@ -406,7 +409,7 @@ final class ControllerRole implements AutoCloseable {
                 .toList();
         Endpoint listener = config.raftListener();
         return new RaftConfig(
-                new NodeIdentity(config.clusterId(), config.nodeId(), quorumId),
+                new NodeIdentity(config.clusterId(), config.nodeId(), NodeIdentity.initialQuorumId(config.clusterId())),
                 new InetSocketAddress(listener.host(), listener.port()),
                 voters,
                 quorum.metadataDir(),

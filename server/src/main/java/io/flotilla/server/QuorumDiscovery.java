@@ -172,7 +172,7 @@ final class QuorumDiscovery {
         }
     }
 
-    private static void pause() throws IOException {
+    static void pause() throws IOException {
         try {
             TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
         } catch (InterruptedException e) {
@@ -210,7 +210,7 @@ final class QuorumDiscovery {
                 : Optional.empty();
     }
 
-    private List<Endpoint> others() {
+    List<Endpoint> others() {
         Set<Endpoint> others = new LinkedHashSet<>(config.quorum().controllers());
         others.addAll(stored);
         voters.get().values().stream()
@@ -227,7 +227,7 @@ final class QuorumDiscovery {
      *
      * @param complete whether every controller either responded or refused the connection
      */
-    private record Responses(List<IntroduceResponse> responses, boolean complete) {
+    record Responses(List<IntroduceResponse> responses, boolean complete) {
         /** Whether a controller reports that the cluster is bootstrapped, or none has an unapplied log. */
         boolean foundedOrEmpty() {
             return responses.stream().anyMatch(IntroduceResponse::getFounded)
@@ -239,11 +239,7 @@ final class QuorumDiscovery {
      * Blocks for a few seconds at most. Throws if a controller belongs to another cluster, unless this node has known
      * its voters: a retired address may be reused.
      */
-    private Responses queryControllers() throws IOException {
-        IntroduceRequest self = IntroduceRequest.newBuilder()
-                .setClusterId(config.clusterId())
-                .setNodeId(config.nodeId())
-                .build();
+    Responses queryControllers() throws IOException {
         Map<ManagedChannel, ListenableFuture<IntroduceResponse>> calls = new LinkedHashMap<>();
         for (Endpoint other : others()) {
             ManagedChannel channel = channels.apply(other);
@@ -251,7 +247,7 @@ final class QuorumDiscovery {
                     channel,
                     QuorumServiceGrpc.newFutureStub(channel)
                             .withDeadlineAfter(RESPONSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                            .introduce(self));
+                            .introduce(introduction()));
         }
         try {
             List<IntroduceResponse> responses = new ArrayList<>();
@@ -270,6 +266,13 @@ final class QuorumDiscovery {
         } finally {
             calls.keySet().forEach(ManagedChannel::shutdownNow);
         }
+    }
+
+    IntroduceRequest introduction() {
+        return IntroduceRequest.newBuilder()
+                .setClusterId(config.clusterId())
+                .setNodeId(config.nodeId())
+                .build();
     }
 
     /** Whether the connection was refused, which proves that no controller listens there. */

@@ -28,6 +28,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     public static final int COMMAND_BYTES_MAX = 1 << 20;
 
     private static final byte[] NO_OP = {};
+    private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(5);
 
     private final RaftNode node;
     private final Submissions submissions;
@@ -218,7 +219,8 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
      * @param internalEndpoint "host:port" of its INTERNAL listener, stored in the Raft configuration
      */
     public CompletableFuture<QuorumChange> addVoter(Voter voter, String internalEndpoint) {
-        return CompletableFuture.supplyAsync(() -> node.addVoter(voter, internalEndpoint), runtime.pool());
+        return CompletableFuture.supplyAsync(() -> node.addVoter(voter, internalEndpoint), runtime.pool())
+                .thenCompose(this::confirm);
     }
 
     /** The INTERNAL listener of a voter that joined the running quorum; empty for an initial voter. */
@@ -233,7 +235,20 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
      * @param timeout limits the leadership transfer if the leader itself is removed; retry on the new leader
      */
     public CompletableFuture<QuorumChange> removeVoter(int nodeId, Duration timeout) {
-        return CompletableFuture.supplyAsync(() -> node.removeVoter(nodeId, timeout), runtime.pool());
+        return CompletableFuture.supplyAsync(() -> node.removeVoter(nodeId, timeout), runtime.pool())
+                .thenCompose(this::confirm);
+    }
+
+    /** NOT_NEEDED is based on the latest configuration, which may be uncommitted, or that of a deposed leader. */
+    private CompletableFuture<QuorumChange> confirm(QuorumChange change) {
+        if (change.verdict() != QuorumChange.Verdict.NOT_NEEDED) {
+            return CompletableFuture.completedFuture(change);
+        }
+        return barrier(CONFIRM_TIMEOUT)
+                .thenApply(outcome -> outcome instanceof SubmitOutcome.Applied
+                        ? change
+                        : new QuorumChange(
+                                QuorumChange.Verdict.UNCERTAIN, "no majority has confirmed the current voters"));
     }
 
     /** Stops the Raft server gracefully and completes all pending submissions. Idempotent. */

@@ -94,13 +94,15 @@ public record NodeConfig(
      * @param electionTimeoutMs minimum time without a leader's heartbeat before a voter starts an election
      * @param metadataDir where a voter stores the metadata log
      * @param freeBytesMin with less free space in metadataDir, requests that create metadata are rejected
+     * @param rejoin whether an initial voter without storage replaces itself in the quorum
      */
     public record Quorum(
             Map<Integer, Endpoint> voters,
             List<Endpoint> controllers,
             int electionTimeoutMs,
             Path metadataDir,
-            long freeBytesMin) {
+            long freeBytesMin,
+            boolean rejoin) {
         /** The Raft endpoint of a voter; throws NoSuchElementException for any other node. */
         public Endpoint voter(int nodeId) {
             return Optional.ofNullable(voters.get(nodeId)).orElseThrow();
@@ -239,7 +241,8 @@ public record NodeConfig(
                         EndpointList.parse(properties.text(ServerKey.CONTROLLER_QUORUM_BOOTSTRAP_SERVERS)),
                         properties.number(ServerKey.CONTROLLER_QUORUM_ELECTION_TIMEOUT_MS),
                         metadataDir(properties, logDirs),
-                        properties.number(ServerKey.METADATA_LOG_FREE_BYTES_MIN)),
+                        properties.number(ServerKey.METADATA_LOG_FREE_BYTES_MIN),
+                        properties.flag(ServerKey.CONTROLLER_QUORUM_REJOIN_ENABLE)),
                 storage(properties, logDirs),
                 replication(properties),
                 new BrokerClock.Settings(

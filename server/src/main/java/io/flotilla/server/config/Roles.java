@@ -77,6 +77,7 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.METADATA_LOG_DIR,
             ServerKey.METADATA_LOG_FREE_BYTES_MIN,
             ServerKey.CONTROLLER_QUORUM_ELECTION_TIMEOUT_MS,
+            ServerKey.CONTROLLER_QUORUM_REJOIN_ENABLE,
             ServerKey.AUTO_BALANCE_ENABLE,
             ServerKey.AUTO_BALANCE_BROKER_TIMEOUT_MS,
             ServerKey.AUTO_BALANCE_MAX_MOVES,

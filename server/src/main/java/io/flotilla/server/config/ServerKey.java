@@ -235,6 +235,12 @@ public enum ServerKey {
             "500",
             ValueCheck.between(100, 60_000),
             "time without leader contact before a voter starts an election; randomized up to twice this value"),
+    CONTROLLER_QUORUM_REJOIN_ENABLE(
+            "controller.quorum.rejoin.enable",
+            "false",
+            ValueCheck.oneOf("true", "false"),
+            "an initial voter that lost its disk rejoins by itself; a new cluster then needs all voters running,"
+                    + " and no checkpoint of its id in remote storage"),
     METADATA_LOG_DIR(
             "metadata.log.dir",
             "",
