@@ -66,6 +66,10 @@ record NewClusterCheck(NodeConfig config, QuorumDiscovery discovery, NodeSecurit
             return;
         }
         try (ObjectStoreClient store = ObjectStoreClient.open(config.remote().get())) {
+            // A file store cannot be listed before its first write.
+            String probe = config.clusterId() + "/probe-" + config.nodeId();
+            store.put(probe, new byte[1]).join();
+            store.delete(probe).join();
             if (!new BucketBackup(store, config.clusterId()).list().isEmpty()) {
                 throw new IOException("no voter has a metadata log, but " + store.uri(config.clusterId())
                         + " has checkpoints of this cluster. Empty the directories of all nodes. Then restore a"
