@@ -172,9 +172,7 @@ final class ControllerRole implements AutoCloseable {
                 joinGate);
         raft.set(member);
         active.whenBrokerIsAhead((broker, revision) -> staleCheck.onBrokerAhead(member, metadata, broker, revision));
-        if (!rejoin.finishInBackground(member, threads, faultHandler)) {
-            logIfWaiting(config, member);
-        }
+        rejoin.onStarted(member, threads, faultHandler);
         Runnable check = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
         every(SUPERSEDED_CHECK_MS, timer, () -> pool.execute(check));
         commands.attach(member);
@@ -245,16 +243,6 @@ final class ControllerRole implements AutoCloseable {
                         config.balancing().intervalSeconds(),
                         config.balancing().imbalancePercentMax()),
                 StorageBootstrap.initialUsers(config));
-    }
-
-    private static void logIfWaiting(NodeConfig config, MetadataRaft member) {
-        if (!member.isVoter()) {
-            LOG.info(
-                    "this node is waiting to be added to the quorum: flotilla metadata-quorum"
-                            + " add-controller --controller-id {} --endpoint {}",
-                    config.nodeId(),
-                    config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER));
-        }
     }
 
     private static QuorumService quorumService(

@@ -101,15 +101,25 @@ final class VoterRejoin {
         return state == QuorumChangeState.QUORUM_CHANGE_STATE_UNDER_WAY ? Optional.empty() : Optional.of(state);
     }
 
-    /** If this node is rejoining, has it added in the background, and returns true. */
-    boolean finishInBackground(MetadataRaft member, NodeThreads threads, FatalFaultHandler faultHandler) {
+    /** If this node is rejoining, has it added in the background. */
+    void onStarted(MetadataRaft member, NodeThreads threads, FatalFaultHandler faultHandler) {
         if (!rejoining) {
-            return false;
+            logIfWaiting(member);
+            return;
         }
         var unused = threads.single("voter-rejoin")
                 .scheduleWithFixedDelay(
                         () -> tryToAdd(member, faultHandler), RETRY_MS, RETRY_MS, TimeUnit.MILLISECONDS);
-        return true;
+    }
+
+    private void logIfWaiting(MetadataRaft member) {
+        if (!member.isVoter()) {
+            LOG.info(
+                    "this node is waiting to be added to the quorum: flotilla metadata-quorum"
+                            + " add-controller --controller-id {} --endpoint {}",
+                    config.nodeId(),
+                    config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER));
+        }
     }
 
     private void tryToAdd(MetadataRaft member, FatalFaultHandler faultHandler) {

@@ -105,6 +105,16 @@ class MembershipTest {
     }
 
     @Test
+    void aLeaderWithoutAMajorityDoesNotConfirmThatANodeIsRemoved() throws Exception {
+        try (Quorum quorum = Quorum.of(2, directory)) {
+            Member leader = quorum.leader();
+            quorum.stop(quorum.followers().get(0));
+
+            assertThat(remove(leader, 3)).isIn(Verdict.UNCERTAIN, Verdict.NOT_LEADER);
+        }
+    }
+
+    @Test
     void aStoppedVoterCanBeRemovedAndTheQuorumKeepsCommitting() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member leader = quorum.leader();

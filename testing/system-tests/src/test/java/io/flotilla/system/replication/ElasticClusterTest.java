@@ -84,6 +84,52 @@ class ElasticClusterTest {
     }
 
     @Test
+    void scalesDownInTwoStepsAndUpAgainOnTheOldDisks() throws Exception {
+        cluster.admin()
+                .alterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.BROKER, ""),
+                        List.of(ConfigChange.set("auto.balance.enable", "true"))))
+                .forEach(OperationResult::orThrow);
+        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(100)) {
+            cluster.startInOrder(4, 5);
+            awaitReplicasOn(5);
+            cluster.createTopic(new NewTopic("wide", 1, 4));
+            assertThat(brokers("--drain-above", "2").output()).contains("broker 3 is a voter");
+            Await.until(
+                    "the drain is refused",
+                    TIMEOUT,
+                    () -> brokers("--drain-above", "3").output().contains("wide-0 has 4 replicas"));
+            assertThat(cluster.admin().describeCluster().brokers()).noneMatch(BrokerDescription::cordoned);
+            cluster.admin().deleteTopics(List.of("wide"));
+
+            Await.until(
+                    "the drain succeeds",
+                    TIMEOUT,
+                    () -> brokers("--drain-above", "3").code() == 0);
+            awaitReplicasOn(3);
+            cluster.stop(4, 5);
+            Await.until(
+                    "the removal succeeds",
+                    TIMEOUT,
+                    () -> brokers("--remove-above", "3").code() == 0);
+            Await.until(
+                    "three brokers are left",
+                    TIMEOUT,
+                    () -> cluster.admin().describeCluster().brokers().size() == 3);
+
+            cluster.startInOrder(4, 5);
+            awaitReplicasOn(5);
+            load.awaitMore(20);
+            load.verify().assertNoFailures().assertIntact();
+        }
+    }
+
+    private void awaitReplicasOn(int brokers) {
+        Await.until(
+                brokers + " brokers have replicas", TIMEOUT, () -> replicas().size() == brokers);
+    }
+
+    @Test
     void theControllerFillsANewBrokerAndReplacesOneThatStaysDown() throws Exception {
         cluster.admin()
                 .alterConfigs(Map.of(
