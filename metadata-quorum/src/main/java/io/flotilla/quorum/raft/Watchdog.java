@@ -70,7 +70,8 @@ final class Watchdog implements AutoCloseable {
         this.node = node;
         this.space = space;
         this.disk = disk;
-        this.reconnects = new PeerReconnects(runtime.pool(), PeerReconnects::isReachable, node::reconnect);
+        this.reconnects = new PeerReconnects(
+                runtime.pool(), PeerReconnects::isReachable, PeerReconnects::resolve, node::reconnect);
         this.commitNoOp = commitNoOp;
         this.runtime = runtime;
         this.tuning = tuning;

@@ -3,6 +3,7 @@ package io.flotilla.quorum.raft.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.quorum.raft.config.Voter;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -13,8 +14,24 @@ class PeerReconnectsTest {
 
     private final AtomicBoolean reachable = new AtomicBoolean(true);
     private final List<Voter> reconnected = new ArrayList<>();
+    private List<InetAddress> addresses = List.of();
     private final PeerReconnects reconnects =
-            new PeerReconnects(Runnable::run, voter -> reachable.get(), reconnected::add);
+            new PeerReconnects(Runnable::run, voter -> reachable.get(), voter -> addresses, reconnected::add);
+
+    @Test
+    void aVoterIsReconnectedOnceWhenItsAddressChanges() throws Exception {
+        List<InetAddress> first = List.of(InetAddress.getAllByName("127.0.0.2"));
+        for (List<InetAddress> resolved : List.<List<InetAddress>>of(first, List.of(), first, List.of())) {
+            addresses = resolved;
+            reconnects.check(VOTER, false);
+        }
+        assertThat(reconnected).isEmpty();
+
+        addresses = List.of(InetAddress.getAllByName("127.0.0.3"));
+        reconnects.check(VOTER, false);
+        reconnects.check(VOTER, false);
+        assertThat(reconnected).containsExactly(VOTER);
+    }
 
     @Test
     void aVoterIsReconnectedOnceWhenPacketsArriveAgain() {
