@@ -9,7 +9,7 @@
 # The full suite includes the first three options, and adds the slow tests, all multi-process tests, the examples, the web console, the
 # container tests and the simulator. It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
-#   --checks         also the static checks: format, shellcheck, Checkstyle, Error Prone and NullAway; compiles everything again
+#   --checks         also the static checks: format, shellcheck, the Helm chart, Checkstyle, Error Prone and NullAway; compiles again
 #   --compatibility  also compare the schema and the Java APIs with each release
 #   --system         also the other tests that start nodes in the test's JVM, the long randomized tests, and the architecture rules
 #   --all            everything: the full suite with every scenario and mutant, 360 seeds, --kafka, --packages and the quickstart
@@ -113,7 +113,7 @@ logged() { "$@" 2>&1 | tee -a "$log"; }
 
 lint_scripts() {
   local scripts=(scripts/*.sh scripts/lib/*.sh scripts/flotilla scripts/kafka/kafka-tool docker/*.sh examples/*/*.sh .ci/run
-    testing/system-tests/src/test/resources/hosts/*.sh distribution/src/deb/control/p*)
+    testing/system-tests/src/test/resources/hosts/*.sh distribution/src/deb/control/p* distribution/helm/flotilla/files/*)
   if ! command -v shellcheck >/dev/null; then
     [ -z "${CI:-}" ] || die "the scripts cannot be checked: shellcheck is missing"
     say "scripts: NOT CHECKED, shellcheck is missing"
@@ -313,6 +313,7 @@ checks_of_maven() { step "build and tests" build_and_test; }
 checks_of_jars() {
   read -r _ || held=false
   renice -n 19 -p "$BASHPID" >/dev/null
+  if $checks; then step "Helm chart" logged scripts/check-chart.sh; fi
   if $compatibility; then step "compatibility with the releases" logged scripts/check-compatibility.sh; fi
   $full || return 0
   step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"
