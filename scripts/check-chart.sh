@@ -84,6 +84,7 @@ replica: 4|replica
 replicas: three|replicas
 replicas: 2|must be at least controllers=3
 controllers: 2|controllers
+controllers: 1|needs replicas=1
 clusterId: a b|clusterId
 fullnameOverride: 1st|cannot name a Service
 image: {repository: "flotilla:latest"}|repository

@@ -10,7 +10,7 @@ imagePullSecrets: []
 
 # Every pod is a broker. Its ordinal, counted from 1, is its node id.
 replicas: 3
-# The first 1, 3 or 5 pods are also controllers. Fixed.
+# The first 3 or 5 pods are also controllers; 1 is for a single node. Fixed.
 controllers: 3
 # Defaults to a hash of the namespace and the name. Fixed.
 clusterId: ""

@@ -19,6 +19,8 @@ clusterId={{ include "flotilla.clusterId" . }} controllers={{ .Values.controller
 {{- with .Values }}
   {{- if lt (int .replicas) (int .controllers) }}
     {{- fail (printf "replicas=%v must be at least controllers=%v; install a single node with controllers=1" .replicas .controllers) }}
+  {{- else if and (eq (int .controllers) 1) (gt (int .replicas) 1) }}
+    {{- fail "controllers=1 needs replicas=1: after losing its volume, a single voter would form a second cluster beside the brokers" }}
   {{- else if or (lt $memory 768) (lt (mul $memory .heapPercent) 25600) }}
     {{- fail (printf "resources.limits.memory=%s must be at least 768Mi, and heapPercent=%v of it at least 256Mi" .resources.limits.memory .heapPercent) }}
   {{- else if and .auth.enabled (not .tls.existingSecret) }}
@@ -63,6 +65,14 @@ clusterId={{ include "flotilla.clusterId" . }} controllers={{ .Values.controller
   {{- $kept := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim | dig "metadata" "annotations" "flotilla.io/identity" $identity }}
   {{- if ne $kept $identity }}
     {{- fail (printf "the claim %s belongs to a cluster with %s; set those values, or use another release name" $claim $kept) }}
+  {{- end }}
+{{- end }}
+{{- if .Release.IsInstall }}
+  {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+    {{- $id := trimPrefix (printf "data-%s-" (include "flotilla.fullname" $)) .metadata.name }}
+    {{- if and (ne $id .metadata.name) (gt (atoi $id) (int $.Values.replicas)) }}
+      {{- fail (printf "the claim %s may hold data; raise replicas to %s, or delete the claim if its broker was drained" .metadata.name $id) }}
+    {{- end }}
   {{- end }}
 {{- end }}
 {{- with and .Values.tls.existingSecret (lookup "v1" "Secret" .Release.Namespace .Values.tls.existingSecret) }}

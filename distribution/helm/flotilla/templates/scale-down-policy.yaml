@@ -1,6 +1,8 @@
 {{- /* A preStop hook cannot refuse, and a drain can outlast any grace period. Scaling to 0 only stops the cluster. */}}
 {{- if .Values.scaleDownPolicy.enabled }}
 {{- $name := include "flotilla.fullname" . }}
+{{- /* An added pod would lack its external Service, or depend on a single voter. */}}
+{{- $onlyHelmAdds := or .Values.external.enabled (eq (int .Values.controllers) 1) }}
 {{- $policy := printf "%s.%s.scale-down.flotilla.io" $name .Release.Namespace -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -23,11 +25,12 @@ spec:
     - {name: after, expression: "has(object.spec.replicas) ? object.spec.replicas : 0"}
   validations:
     - expression: >-
-        variables.after == 0
-        || (variables.after >= variables.before && variables.after >= {{ .Values.replicas }})
+        variables.after == variables.before
+        || (variables.after == 0 && variables.before == {{ .Values.replicas }})
+        || (variables.after > variables.before && variables.after {{ if $onlyHelmAdds }}=={{ else }}>={{ end }} {{ .Values.replicas }})
         || (has(object.metadata.annotations) && 'flotilla.io/replicas' in object.metadata.annotations
         && object.metadata.annotations['flotilla.io/replicas'] == string(variables.after))
-      message: brokers must be drained before they are removed; use helm upgrade --set replicas=N
+      message: brokers must be drained before they are removed{{ if $onlyHelmAdds }}, and kubectl cannot add any to this release{{ end }}; use helm upgrade --set replicas=N
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
