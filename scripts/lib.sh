@@ -251,6 +251,13 @@ ensure_engine() {
   done
 }
 
+# Kafka's jars, for the tests. Call it in the checkout's root.
+fetch_kafka() {
+  local get=(mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-kafka/pom.xml)
+  "${get[@]}" dependency:copy-dependencies -DoutputDirectory="$PWD/target/kafka/lib" &&
+    "${get[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
+}
+
 # The S3 server of the tests and benchmarks, from conda-forge.
 fetch_seaweedfs() {
   local prefix=$FLOTILLA_ROOT/target/seaweedfs

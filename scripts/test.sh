@@ -221,12 +221,6 @@ ensure_host_tools() {
   fi
 }
 
-fetch_kafka() {
-  local get=(mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-kafka/pom.xml)
-  "${get[@]}" dependency:copy-dependencies -DoutputDirectory="$PWD/target/kafka/lib" &&
-    "${get[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
-}
-
 fetch_flink() {
   mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-flink/pom.xml \
     dependency:copy-dependencies -DoutputDirectory="$PWD/target/flink"
