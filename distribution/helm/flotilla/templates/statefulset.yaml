@@ -32,8 +32,8 @@ spec:
   serviceName: {{ $name }}-headless
   # No pod is ready without a quorum, so they must start together. Updates still replace one at a time.
   podManagementPolicy: Parallel
-  # Clients need time to find a pod's new address before the next pod stops.
-  minReadySeconds: 10
+  # Clients must find a pod's new address before the next pod stops. Cluster DNS and the JVM cache the old one for up to 30 s.
+  minReadySeconds: 30
   selector: {{- toYaml $selector | nindent 4 }}
   template:
     metadata:
