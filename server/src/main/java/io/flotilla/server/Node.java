@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import io.flotilla.broker.peer.MisdirectedCalls;
 import io.flotilla.broker.request.network.PeerTransport;
 import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.model.disk.Disk;
@@ -119,7 +120,8 @@ final class Node implements AutoCloseable {
         listen(
                 BrokerRegistration.INTERNAL_LISTENER,
                 builder -> ListenerOptions.configureInternal(
-                        security.secureInternal(network.configure(builder, replication)), internal),
+                                security.secureInternal(network.configure(builder, replication)), internal)
+                        .intercept(misdirectedCalls(security)),
                 () -> {});
         reachable = true;
         if (brokerRole != null) {
@@ -134,6 +136,11 @@ final class Node implements AutoCloseable {
             brokerRole.start();
             opened(httpApi.serve(brokerRole.httpBackend()));
         }
+    }
+
+    private MisdirectedCalls misdirectedCalls(NodeSecurity security) {
+        var internal = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
+        return new MisdirectedCalls(config.nodeId(), String.valueOf(internal), security::metadata);
     }
 
     private void openJmx(NodeThreads threads, Clock clock, @Nullable BrokerRole brokerRole) {

@@ -78,7 +78,8 @@ final class RaftStart {
                 .setOption(option)
                 .setProperties(RaftSettings.of(own, space.isShort()))
                 .setParameters(RaftListenerWiring.addTo(
-                        runtime.tls().isPresent() ? runtime.tls().get().parameters() : new Parameters()))
+                        runtime.tls().isPresent() ? runtime.tls().get().parameters() : new Parameters(),
+                        own.self().nodeId()))
                 .setStateMachine(machine)
                 .build();
         try {

@@ -136,7 +136,8 @@ public final class NodeSecurity implements MetricGroup {
         source = metadata;
     }
 
-    private Optional<MetadataImage> metadata() {
+    /** Empty while the metadata may predate this process. */
+    public Optional<MetadataImage> metadata() {
         return source.get();
     }
 

@@ -1,7 +1,10 @@
 package io.flotilla.quorum.raft.network;
 
 import java.net.SocketAddress;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -42,10 +45,14 @@ public final class RaftListenerWiring extends ChannelInboundHandlerAdapter imple
     private static final int THREADS = 2;
 
     private final PeerConnections connections = new PeerConnections("Raft", CONNECTIONS_MAX, LOG::warn);
+    private final Map<SocketAddress, Runnable> closers = new ConcurrentHashMap<>();
+    private final String self;
     private final EventLoopGroup loops;
+    private volatile String loggedRecipient = "";
     private volatile @Nullable Channel socket;
 
-    private RaftListenerWiring() {
+    private RaftListenerWiring(int nodeId) {
+        this.self = Integer.toString(nodeId);
         var threads = new DefaultThreadFactory("raft-network", true);
         this.loops = Epoll.isAvailable()
                 ? new EpollEventLoopGroup(THREADS, threads)
@@ -53,12 +60,12 @@ public final class RaftListenerWiring extends ChannelInboundHandlerAdapter imple
     }
 
     /** Adds the limits to whatever the parameters already customize. */
-    public static Parameters addTo(Parameters parameters) {
+    public static Parameters addTo(Parameters parameters, int nodeId) {
         GrpcServices.Customizer earlier = Objects.requireNonNullElse(
                 GrpcConfigKeys.Server.servicesCustomizer(parameters), GrpcServices.Customizer.getDefaultInstance());
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
-                (builder, services) -> new RaftListenerWiring().configure(earlier.customize(builder, services)));
+                (builder, services) -> new RaftListenerWiring(nodeId).configure(earlier.customize(builder, services)));
         return parameters;
     }
 
@@ -91,9 +98,12 @@ public final class RaftListenerWiring extends ChannelInboundHandlerAdapter imple
         SocketAddress remote = connection.remoteAddress();
         // Bypasses gRPC's graceful close, which would wait for the peer.
         Runnable close = () -> connection.unsafe().close(connection.voidPromise());
-        connections.onAccepted(remote, () -> connection.eventLoop().execute(close));
+        Runnable closer = () -> connection.eventLoop().execute(close);
+        closers.put(remote, closer);
+        connections.onAccepted(remote, closer);
         context.channel().config().setAutoRead(connections.hasRoom());
         var unused = connection.closeFuture().addListener(closed -> {
+            closers.remove(remote, closer);
             connections.onClosed(remote);
             resumeAccepting();
         });
@@ -107,7 +117,16 @@ public final class RaftListenerWiring extends ChannelInboundHandlerAdapter imple
         if (remote != null && connections.onCall(remote)) {
             resumeAccepting();
         }
-        return next.startCall(call, headers);
+        return new RecipientCheck<>(next.startCall(call, headers), self, recipient -> disconnect(remote, recipient));
+    }
+
+    /** After a mere error, the sender would keep the connection instead of resolving the voter's name again. */
+    private void disconnect(@Nullable SocketAddress remote, String recipient) {
+        if (!recipient.equals(loggedRecipient)) {
+            loggedRecipient = recipient;
+            LOG.warn("Disconnecting {}, which expects voter {} at the address of node {}", remote, recipient, self);
+        }
+        Optional.ofNullable(remote).map(closers::get).ifPresent(Runnable::run);
     }
 
     private void resumeAccepting() {
