@@ -2,6 +2,7 @@ package io.flotilla.server;
 
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
+import io.flotilla.quorum.raft.storage.RejoinMarker;
 import io.flotilla.server.config.NodeConfig;
 import java.util.List;
 import java.util.function.Supplier;
@@ -33,7 +34,9 @@ final class CatchUpCheck {
             causes = ofBroker(config.nodeId(), image.get());
         }
         if (causes.isEmpty() && config.controller()) {
-            causes = controller.checkQuorum(this::ofVoter);
+            causes = RejoinMarker.exists(config.quorum().metadataDir())
+                    ? List.of("this node is still rejoining the metadata quorum")
+                    : controller.checkQuorum(this::ofVoter);
         }
         if (causes.isEmpty()) {
             caughtUp = true;

@@ -13,6 +13,7 @@ import io.flotilla.proto.internal.v1.IntroduceResponse;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.config.NodeIdentity;
+import io.flotilla.quorum.raft.storage.RejoinMarker;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.VotersFile;
 import io.grpc.ManagedChannel;
@@ -182,7 +183,8 @@ final class QuorumDiscovery {
     }
 
     /**
-     * Checks whether the quorum was recovered from a lost majority without this node.
+     * Checks whether the quorum was recovered from a lost majority without this node. If so, a voter that rejoins by
+     * itself marks its storage as obsolete.
      *
      * @return if so, a message for the operator
      */
@@ -203,6 +205,11 @@ final class QuorumDiscovery {
                     revision);
         }
         boolean later = rivals.stream().anyMatch(rival -> rival.getRevision() > revision + RECOVERY_REVISION_GAP);
+        if (later && config.quorum().rejoin() && !config.joinsQuorum()) {
+            RejoinMarker.markObsolete(config.quorum().metadataDir());
+            return Optional.of("the metadata quorum was recovered without this node. Restart it: it will discard its"
+                    + " metadata log, keep its partitions, and rejoin");
+        }
         return later
                 ? Optional.of("the metadata quorum was recovered without this node, which belongs to the pre-recovery"
                         + " quorum. Empty " + config.quorum().metadataDir() + ", start this node without"

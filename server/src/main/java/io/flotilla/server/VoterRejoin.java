@@ -5,11 +5,14 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.ControllerServiceDescribeQuorumRequest;
+import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.internal.v1.QuorumServiceAddControllerRequest;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc.QuorumServiceBlockingStub;
 import io.flotilla.proto.internal.v1.QuorumServiceRemoveControllerRequest;
 import io.flotilla.proto.v1.AddControllerRequest;
+import io.flotilla.proto.v1.DescribeQuorumResponse;
 import io.flotilla.proto.v1.QuorumChangeState;
 import io.flotilla.proto.v1.RemoveControllerRequest;
 import io.flotilla.quorum.raft.MetadataRaft;
@@ -64,28 +67,53 @@ final class VoterRejoin {
                 return initial;
             }
         }
+        rejoining = true;
+        // Without a leader, the others may need this node's vote. A leader that does not list it has dropped the
+        // addition.
+        if (RejoinMarker.holdsAddition(initial)
+                && callLeader(leader -> Optional.of(listsThisNode(describe(leader))))
+                        .orElse(true)) {
+            return joining(initial);
+        }
         LOG.warn("The cluster exists, but this voter lacks its metadata log. It rejoins once the other voters have a"
                 + " leader. If too few are left, see \"When a majority is lost for good\" in"
                 + " docs/operate/recovery.md");
-        Optional<UUID> quorum = callLeader(this::remove);
-        while (quorum.isEmpty()) {
+        Optional<Removal> removal = callLeader(this::remove);
+        while (removal.isEmpty()) {
             QuorumDiscovery.pause();
-            quorum = callLeader(this::remove);
+            removal = callLeader(this::remove);
         }
-        RejoinMarker.begin(initial);
-        rejoining = true;
-        return new RaftConfig(
-                initial.self().in(quorum.get()), initial.listen(), List.of(), initial.directory(), initial.tuning());
+        RejoinMarker.begin(initial, removal.get().commitIndex());
+        return joining(initial.in(removal.get().quorumId()));
     }
 
-    /** Returns the quorum's id once this node is not among its voters. */
-    private Optional<UUID> remove(QuorumServiceBlockingStub leader) {
+    private static RaftConfig joining(RaftConfig raft) {
+        return new RaftConfig(raft.self(), raft.listen(), List.of(), raft.directory(), raft.tuning());
+    }
+
+    private record Removal(UUID quorumId, long commitIndex) {}
+
+    /** Empty while this node is among the voters. */
+    private Optional<Removal> remove(QuorumServiceBlockingStub leader) {
         var request = QuorumServiceRemoveControllerRequest.newBuilder()
                 .setRequest(RemoveControllerRequest.newBuilder().setNodeId(config.nodeId()));
         // Fails if the address now belongs to another cluster, whose voter must not be removed.
         String quorumId = leader.introduce(discovery.introduction()).getQuorumId();
         return ifComplete(leader.removeController(request.build()).getResponse().getState())
-                .map(state -> UUID.fromString(quorumId));
+                .map(state -> describe(leader))
+                .filter(quorum -> !listsThisNode(quorum))
+                .map(quorum -> new Removal(UUID.fromString(quorumId), quorum.getHighWatermark()));
+    }
+
+    private static DescribeQuorumResponse describe(QuorumServiceBlockingStub leader) {
+        return ControllerServiceGrpc.newBlockingStub(leader.getChannel())
+                .withDeadlineAfter(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .describeQuorum(ControllerServiceDescribeQuorumRequest.getDefaultInstance())
+                .getResponse();
+    }
+
+    private boolean listsThisNode(DescribeQuorumResponse quorum) {
+        return quorum.getVotersList().stream().anyMatch(voter -> voter.getNodeId() == config.nodeId());
     }
 
     private Optional<QuorumChangeState> add(QuorumServiceBlockingStub leader) {
@@ -126,7 +154,7 @@ final class VoterRejoin {
         if (!rejoining) {
             return;
         }
-        if (callLeader(this::add).isPresent()) {
+        if (member.isLeader() || callLeader(this::add).isPresent()) {
             finish(member);
         } else if (!refusal.isEmpty() && member.isVoter() && ++refusals == REFUSALS_MAX) {
             // An interrupted addition has left a prefix of the log in which this node is still a voter.

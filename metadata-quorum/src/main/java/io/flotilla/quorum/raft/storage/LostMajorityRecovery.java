@@ -231,6 +231,7 @@ public final class LostMajorityRecovery implements AutoCloseable {
         }
         meta = meta.recoveredIn(marker.quorumId());
         meta.write(directory.resolve(RaftConfig.IDENTITY_FILE));
+        RejoinMarker.finish(directory);
         RecoveryMarker.delete(directory);
         return backup;
     }

@@ -43,7 +43,7 @@ final class StoredLog {
     static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf(2L * RaftConfig.APPENDER_BYTES_MAX);
     private static final long NONE = -1;
 
-    private final ReplicatedCore core;
+    private final @Nullable ReplicatedCore core;
 
     /** Term and index of the last entry. */
     private long term = NONE;
@@ -56,16 +56,16 @@ final class StoredLog {
     static final String BACKUP_ADVICE =
             "Back up the whole directory, leave it unchanged, and try another surviving voter.";
 
-    private StoredLog(ReplicatedCore core) {
+    private StoredLog(@Nullable ReplicatedCore core) {
         this.core = core;
     }
 
     /**
-     * Reads everything into the core.
+     * Reads everything into the core, if there is one.
      *
      * @throws StorageRefusedException if a file is corrupt or the log has a gap
      */
-    static StoredLog replay(Path group, ReplicatedCore core) throws IOException {
+    static StoredLog replay(Path group, @Nullable ReplicatedCore core) throws IOException {
         StoredLog log = new StoredLog(core);
         Path current = group.resolve("current");
         log.votedTerm = votedTerm(current.resolve("raft-meta"));
@@ -196,8 +196,10 @@ final class StoredLog {
             throw new StorageRefusedException(
                     "Snapshot " + file + " does not match its digest: the file is corrupt. " + BACKUP_ADVICE);
         }
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
-            core.load(in);
+        if (core != null) {
+            try (InputStream in = new BufferedInputStream(Files.newInputStream(file))) {
+                core.load(in);
+            }
         }
         term = newest.get().term();
         index = newest.get().index();
@@ -250,7 +252,7 @@ final class StoredLog {
         term = entry.getTerm();
         index = entry.getIndex();
         byte[] command = entry.getStateMachineLogEntry().getLogData().toByteArray();
-        if (command.length > 0) {
+        if (core != null && command.length > 0) {
             core.apply(command, term, index);
         }
     }
@@ -265,6 +267,10 @@ final class StoredLog {
 
     long index() {
         return index;
+    }
+
+    long configurationIndex() {
+        return configuration == null ? NONE : configuration.getIndex();
     }
 
     /** The highest term that this node has seen. */

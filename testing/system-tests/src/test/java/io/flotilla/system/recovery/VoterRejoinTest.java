@@ -74,6 +74,34 @@ class VoterRejoinTest {
     }
 
     @Test
+    void aSupersededVoterRejoinsAndVotersThatWereAlreadyAddedKeepTheirLogs() throws Exception {
+        startWithTopic();
+        cluster.awaitVotersInSync();
+        cluster.stop(3, 2, 1);
+        Files.createFile(marker(1));
+        assertThat(run("metadata-quorum", "recover", "--metadata-dir=" + metadata(1), "--accept-data-loss"))
+                .isZero();
+        assertThat(marker(1)).doesNotExist();
+
+        await(start(1));
+        Future<?> superseded = start(2).get(0); // fails if the node halts before it has started
+        Await.until(
+                "node 2 halts",
+                TIMEOUT,
+                () -> superseded.isDone() && !cluster.node(2).isRunning());
+        cluster.stop(2);
+        await(start(2));
+        awaitRejoined(2);
+
+        // Each needs the other's vote, and the one that wins has no leader to ask.
+        cluster.stop(2, 1);
+        Files.writeString(marker(1), "0");
+        Files.writeString(marker(2), "0");
+        await(start(1, 2));
+        List.of(1, 2).forEach(this::awaitRejoined);
+    }
+
+    @Test
     void twoEmptyVotersWaitUntilTheSurvivorIsRecovered() throws Exception {
         startWithTopic();
         cluster.awaitVotersInSync();
@@ -161,7 +189,7 @@ class VoterRejoinTest {
             Scrape.Response response = caughtUp(id);
             return response.status() == 200 ? "" : response.body();
         });
-        Await.until("the marker is deleted", TIMEOUT, () -> !Files.exists(marker(id)));
+        assertThat(marker(id)).doesNotExist();
     }
 
     private Scrape.Response caughtUp(int id) {
