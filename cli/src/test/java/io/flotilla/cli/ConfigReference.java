@@ -188,15 +188,13 @@ final class ConfigReference {
             case REMOTE_STORAGE_ENABLE -> new TopicDoc("", "tiers the topic, which must not be compacted");
             case REMOTE_LOG_COPY_DISABLE -> new TopicDoc("", "stops uploads, and keeps the remote records");
             case REMOTE_LOG_DELETE_ON_DISABLE -> new TopicDoc("", "must be true to disable tiering");
-            case LOCAL_RETENTION_MS ->
-                new TopicDoc(
-                        ServerKey.LOG_LOCAL_RETENTION_MS,
-                        "retention of uploaded records on disk; -2 for `retention.ms`");
-            case LOCAL_RETENTION_BYTES ->
-                new TopicDoc(
-                        ServerKey.LOG_LOCAL_RETENTION_BYTES,
-                        "retention of uploaded records on disk; -2 for `retention.bytes`");
+            case LOCAL_RETENTION_MS -> localRetention(ServerKey.LOG_LOCAL_RETENTION_MS, "retention.ms");
+            case LOCAL_RETENTION_BYTES -> localRetention(ServerKey.LOG_LOCAL_RETENTION_BYTES, "retention.bytes");
         };
+    }
+
+    private static TopicDoc localRetention(ServerKey serverKey, String fallback) {
+        return new TopicDoc(serverKey, "retention of uploaded records on disk; -2 for " + code(fallback));
     }
 
     private static Stream<List<String>> clientRows() {
