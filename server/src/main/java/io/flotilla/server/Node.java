@@ -1,6 +1,6 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.peer.MisdirectedCalls;
+import io.flotilla.broker.peer.GrpcRecipientCheck;
 import io.flotilla.broker.request.network.PeerTransport;
 import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.model.disk.Disk;
@@ -121,7 +121,7 @@ final class Node implements AutoCloseable {
                 BrokerRegistration.INTERNAL_LISTENER,
                 builder -> ListenerOptions.configureInternal(
                                 security.secureInternal(network.configure(builder, replication)), internal)
-                        .intercept(misdirectedCalls(security)),
+                        .intercept(recipientCheck(security)),
                 () -> {});
         reachable = true;
         if (brokerRole != null) {
@@ -138,9 +138,9 @@ final class Node implements AutoCloseable {
         }
     }
 
-    private MisdirectedCalls misdirectedCalls(NodeSecurity security) {
+    private GrpcRecipientCheck recipientCheck(NodeSecurity security) {
         var internal = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
-        return new MisdirectedCalls(config.nodeId(), String.valueOf(internal), security::metadata);
+        return new GrpcRecipientCheck(config.nodeId(), String.valueOf(internal), security::metadata);
     }
 
     private void openJmx(NodeThreads threads, Clock clock, @Nullable BrokerRole brokerRole) {

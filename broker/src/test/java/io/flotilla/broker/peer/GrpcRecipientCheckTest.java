@@ -15,14 +15,14 @@ import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-class MisdirectedCallsTest {
+class GrpcRecipientCheckTest {
     @Test
     void onlyAChannelThatReachedAnotherBrokerIsReplaced() throws IOException {
         String name = InProcessServerBuilder.generateName();
         Server third = InProcessServerBuilder.forName(name)
                 .addService(new ReplicationServiceGrpc.ReplicationServiceImplBase() {})
-                .intercept(
-                        new MisdirectedCalls(3, Cluster.node(3).toString(), () -> Optional.of(Cluster.threeBrokers())))
+                .intercept(new GrpcRecipientCheck(
+                        3, Cluster.node(3).toString(), () -> Optional.of(Cluster.threeBrokers())))
                 .build()
                 .start();
         try (var channels = new GrpcChannels(endpoint -> InProcessChannelBuilder.forName(name)

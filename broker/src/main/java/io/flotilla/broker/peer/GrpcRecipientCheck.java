@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * @param endpoint "host:port" that this node advertises for its internal listener
  * @param image empty while the metadata may predate this process
  */
-public record MisdirectedCalls(int nodeId, String endpoint, Supplier<Optional<MetadataImage>> image)
+public record GrpcRecipientCheck(int nodeId, String endpoint, Supplier<Optional<MetadataImage>> image)
         implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
