@@ -179,8 +179,9 @@ public record BucketBackup(ObjectStore store, String clusterId) {
                 .toList();
         Entry match = candidates.size() == 1 ? matches.get(candidates.get(0).keys()) : null;
         if (match == null) {
-            throw new IOException("'" + selector + "' is ambiguous, because a restored or new cluster has used the id "
-                    + clusterId + " too; give the id of a checkpoint, such as one of " + matches.values());
+            throw new IOException("'" + selector + "' is ambiguous, because a recovered, restored or new cluster"
+                    + " has used the id " + clusterId + " too; give the id of a checkpoint, such as one of "
+                    + matches.values());
         }
         return match;
     }
