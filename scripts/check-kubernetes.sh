@@ -17,6 +17,7 @@
 #   delete-volume   kill the active controller, and delete its volume (unplanned)
 #   scale-up        to four brokers
 #   scale-down      back to three
+#   kubectl-scale   to four with kubectl, and back with Helm; with --tls, it must be refused
 #   secrets         with --tls: renew the certificate, and add a user
 #   restart-all     delete all pods at once (unplanned)
 #   verify          read everything back, and compare the replicas
@@ -26,7 +27,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-all=(image invalid-values install helm-test upgrade delete-pod delete-volume scale-up scale-down secrets restart-all verify)
+all=(image invalid-values install helm-test upgrade delete-pod delete-volume scale-up scale-down kubectl-scale secrets restart-all verify)
 tls=false keep=false requested=() steps=()
 for argument in "$@"; do
   case $argument in

@@ -118,22 +118,38 @@ delete_volume() {
   equals "$id" active_controller
 }
 
+await_fourth_broker() {
+  await 300 "replicas on the new broker" equals true metadata 'any(.topics[].partitions[].isrs[]; .id == 4)' -t $TOPIC
+  await_healthy 4
+  say "  broker 4 has $(replicas_on 4) replicas"
+}
+
 scale_up() {
   local pods
   pods=$(voter_pods)
   upgrade --set replicas=4
-  await 300 "replicas on the new broker" equals true metadata 'any(.topics[].partitions[].isrs[]; .id == 4)' -t $TOPIC
-  await_healthy 4
-  say "  broker 4 has $(replicas_on 4) replicas"
+  await_fourth_broker
   equals "$pods" voter_pods
 }
 
+# scale_down [HELM_OPTION]...
 scale_down() {
   fails "must be drained" kubectl scale statefulset flotilla --replicas 3
-  upgrade --set replicas=3
+  upgrade --set replicas=3 "$@"
   equals 0 replicas_on 4
   equals '[1,2,3]' admin_json '[.brokers[].id] | sort' cluster describe
   await_healthy 3
+}
+
+scale_with_kubectl() {
+  if $tls; then
+    fails "kubectl cannot add" kubectl scale statefulset flotilla --replicas 4
+    return
+  fi
+  quietly kubectl scale statefulset flotilla --replicas 4
+  await_fourth_broker
+  fails "must be drained" kubectl patch statefulset flotilla --patch '{"spec": {"replicas": 3}}'
+  scale_down --force-conflicts
 }
 
 restart_all() {
@@ -168,6 +184,7 @@ for step in "${@:2}"; do
     delete-volume) under_load unplanned delete_volume ;;
     scale-up) under_load planned scale_up ;;
     scale-down) under_load planned scale_down ;;
+    kubectl-scale) under_load planned scale_with_kubectl ;;
     secrets) under_load planned change_secrets ;;
     restart-all) under_load unplanned restart_all ;;
     verify) verify ;;

@@ -23,13 +23,15 @@ spec:
   variables:
     - {name: before, expression: "has(oldObject.spec.replicas) ? oldObject.spec.replicas : 0"}
     - {name: after, expression: "has(object.spec.replicas) ? object.spec.replicas : 0"}
+  # The last case is Helm's own update, whose hook has drained the brokers.
   validations:
     - expression: >-
         variables.after == variables.before
         || (variables.after == 0 && variables.before == {{ .Values.replicas }})
         || (variables.after > variables.before && variables.after {{ if $onlyHelmAdds }}=={{ else }}>={{ end }} {{ .Values.replicas }})
         || (has(object.metadata.annotations) && 'flotilla.io/replicas' in object.metadata.annotations
-        && object.metadata.annotations['flotilla.io/replicas'] == string(variables.after))
+        && object.metadata.annotations['flotilla.io/replicas'] == string(variables.after)
+        && ['flotilla.io/replicas', 'flotilla.io/revision'].exists(key, object.metadata.annotations[?key] != oldObject.metadata.annotations[?key]))
       message: brokers must be drained before they are removed{{ if $onlyHelmAdds }}, and kubectl cannot add any to this release{{ end }}; use helm upgrade --set replicas=N
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -26,6 +26,7 @@ metadata:
   annotations:
     flotilla.io/fixed: {{ include "flotilla.fixed" . | quote }}
     flotilla.io/replicas: {{ quote .Values.replicas }}
+    flotilla.io/revision: {{ quote .Release.Revision }}
 spec:
   replicas: {{ .Values.replicas }}
   ordinals: {start: 1}
