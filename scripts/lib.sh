@@ -253,9 +253,9 @@ ensure_engine() {
 
 # Kafka's jars, for the tests. Call it in the checkout's root.
 fetch_kafka() {
-  local get=(mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-kafka/pom.xml)
-  "${get[@]}" dependency:copy-dependencies -DoutputDirectory="$PWD/target/kafka/lib" &&
-    "${get[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
+  local maven=(mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-kafka/pom.xml)
+  "${maven[@]}" dependency:copy-dependencies -DoutputDirectory="$PWD/target/kafka/lib" &&
+    "${maven[@]}" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 -DoutputDirectory="$PWD/target/kafka/old"
 }
 
 # The S3 server of the tests and benchmarks, from conda-forge.
