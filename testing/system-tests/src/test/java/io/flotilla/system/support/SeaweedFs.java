@@ -81,8 +81,8 @@ public final class SeaweedFs implements BeforeAllCallback, AfterAllCallback {
     /** The keys of the first 1,000 tiered objects, in order. */
     public List<String> tieredObjects() {
         try (var store = open()) {
-            String cluster = store.listFolders("").join().get(0) + "/";
-            return store.list(cluster, "").join().stream()
+            return store.listFolders("").join().stream()
+                    .flatMap(cluster -> store.list(cluster + "/", "").join().stream())
                     .map(ObjectStore.Entry::key)
                     .filter(key -> key.endsWith(".remote"))
                     .toList();
