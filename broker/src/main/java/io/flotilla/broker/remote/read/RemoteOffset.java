@@ -38,9 +38,4 @@ record RemoteOffset(ManifestId id, long offset) implements Comparable<RemoteOffs
     public int compareTo(RemoteOffset other) {
         return ORDER.compare(this, other);
     }
-
-    @Override
-    public String toString() {
-        return "offset " + offset + " of partition " + partition();
-    }
 }
