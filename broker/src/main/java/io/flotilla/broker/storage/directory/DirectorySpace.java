@@ -18,11 +18,16 @@ public final class DirectorySpace {
     private static final String HELP =
             "Free space on its file system, or delete records (retention.bytes, retention.ms," + " delete-records).";
 
+    /** The disk is also queried between polls, after appends of the free space divided by this. */
+    private static final int RECHECK_DIVISOR = 32;
+
     private final Disk disk;
     private final long freeBytesMin;
 
     /** Bytes appended in the directory since it was opened. */
     private final AtomicLong appended = new AtomicLong();
+
+    private final AtomicLong appendedSinceQuery = new AtomicLong();
 
     /** Free bytes at the last refresh, plus the bytes appended until then. */
     private volatile long freeWithoutAppends = Long.MAX_VALUE;
@@ -53,6 +58,7 @@ public final class DirectorySpace {
     }
 
     private synchronized void queryDisk() {
+        appendedSinceQuery.set(0);
         long before = appended.get();
         long free;
         try {
@@ -100,9 +106,26 @@ public final class DirectorySpace {
         return disk.freeBytes();
     }
 
-    /** Accounts for bytes written to a log or a cleaned segment. */
+    /** Accounts for bytes written to a log or a cleaned segment. Like that write, it may wait for the disk. */
     public void onAppended(long bytes) {
         appended.addAndGet(bytes);
+        if (freeBytesMin > 0 && appendedSinceQuery.addAndGet(bytes) > freeAsOfNow() / RECHECK_DIVISOR) {
+            lowerEstimate();
+        }
+    }
+
+    /** The estimate misses the journal, and other directories and brokers on the same file system. */
+    private void lowerEstimate() {
+        appendedSinceQuery.set(0);
+        long before = appended.get();
+        try {
+            long free = disk.freeBytes();
+            if (free < freeWithoutAppends - before) {
+                freeWithoutAppends = free + before;
+            }
+        } catch (DiskException e) {
+            LOG.debug("Cannot determine the free space of {} between polls", disk.name(), e);
+        }
     }
 
     public boolean acceptsLeaderAppends() {

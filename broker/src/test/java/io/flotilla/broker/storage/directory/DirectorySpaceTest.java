@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.flotilla.broker.storage.ForwardingDisk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.sim.disk.SimulatedDisk;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DirectorySpaceTest {
@@ -66,6 +67,22 @@ class DirectorySpaceTest {
     }
 
     @Test
+    void directoriesThatShareAFileSystemStopNearTheMinimumWithoutARefresh() {
+        disk.limitFreeBytes(2 * MIN);
+        var directories = List.of(space, new DirectorySpace(disk, MIN), new DirectorySpace(disk, MIN));
+        directories.forEach(DirectorySpace::refresh);
+
+        while (space.acceptsLeaderAppends() && disk.freeBytes() > 30) {
+            for (DirectorySpace directory : directories) {
+                disk.limitFreeBytes(disk.freeBytes() - 10);
+                directory.onAppended(10);
+            }
+        }
+
+        assertThat(disk.freeBytes()).isBetween(MIN - MIN / 8, MIN);
+    }
+
+    @Test
     void failedRefreshKeepsThePreviousState() {
         var broken = new ForwardingDisk(disk) {
             private boolean silent;
@@ -84,6 +101,7 @@ class DirectorySpaceTest {
         broken.silent = true;
         disk.limitFreeBytes(Long.MAX_VALUE);
         tracker.refresh();
+        tracker.onAppended(MIN);
         assertThat(tracker.acceptsLeaderAppends()).isFalse();
         broken.silent = false;
         tracker.refresh();
