@@ -15,6 +15,9 @@ public final class AppliedMetadata {
     private volatile MetadataImage image;
     private volatile int controllerId = -1;
 
+    /** The revision that every listener has seen. It trails the image's while a change is being applied. */
+    private volatile long notifiedRevision;
+
     private record Waiting(long revision, CompletableFuture<MetadataImage> future) {}
 
     /**
@@ -48,12 +51,12 @@ public final class AppliedMetadata {
     }
 
     /**
-     * Completes with an image of at least this revision: immediately if it is already applied, and otherwise on the
-     * loop. Cancel the future to stop waiting.
+     * Completes with an image of at least this revision: immediately if every listener has seen it, and otherwise on
+     * the loop. Cancel the future to stop waiting.
      */
     public CompletableFuture<MetadataImage> reached(long revision) {
         CompletableFuture<MetadataImage> future = new CompletableFuture<>();
-        if (image.revision() >= revision) {
+        if (notifiedRevision >= revision) {
             future.complete(image);
             return future;
         }
@@ -74,6 +77,7 @@ public final class AppliedMetadata {
         listeners.stream().limit(1).forEach(first -> first.onChange(change));
         image = change.after();
         listeners.stream().skip(1).forEach(other -> other.onChange(change));
+        notifiedRevision = image.revision();
         List<Waiting> due = waiting.stream()
                 .filter(one -> one.revision() <= image.revision())
                 .toList();

@@ -428,6 +428,20 @@ class MetadataFollowerTest {
     }
 
     @Test
+    void revisionIsReachedOnlyAfterEveryListenerHasSeenIt() {
+        List<String> events = new ArrayList<>();
+        applied.addListeners(
+                change -> {
+                    var unused = applied.reached(3).thenRun(() -> events.add("reached"));
+                },
+                change -> events.add("last listener"));
+
+        followFrom(threeBrokers());
+
+        assertThat(events).containsExactly("last listener", "reached");
+    }
+
+    @Test
     void stoppedFollowerClosesItsStreamAndAppliesNothing() {
         followFrom(threeBrokers());
 
