@@ -7,7 +7,7 @@
 #   --base IMAGE   use this base image instead of building one; it needs bash, useradd and Java 17 or later
 #   --base-only    build only the base image
 #   --fresh-base   rebuild the base image even if it exists
-#   --cds          add a class data sharing archive (80 MB), so that containers start faster
+#   --cds          add a class data sharing archive (100 MB), so that containers start faster
 #
 # The base image is a minimal Debian with a Java runtime, built by debootstrap from this machine's apt mirror. Building it
 # requires root and takes a minute or two. The container engine caches it as flotilla-base:RELEASE.

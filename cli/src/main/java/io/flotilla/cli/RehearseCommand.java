@@ -54,6 +54,7 @@ final class RehearseCommand implements Callable<Integer> {
                 List.of("topics", "--create", "--topic", TOPIC, "--partitions", "6"),
                 List.of("console-producer", "--topic", TOPIC),
                 List.of("console-consumer", "--topic", TOPIC, "--from-beginning", "--max-messages", "100"),
+                List.of("console-consumer", "--topic", TOPIC, "--group=g", "--from-beginning", "--max-messages=100"),
                 List.of("topics", "--describe", "--output", "json"),
                 List.of("topics", "--verify-replicas", "--topic", TOPIC),
                 List.of("metadata-quorum", "describe", "--status"));
@@ -112,6 +113,7 @@ final class RehearseCommand implements Callable<Integer> {
                 controller.quorum.voters=%s
                 controller.quorum.bootstrap.servers=%s
                 log.dirs=%s
+                offsets.topic.num.partitions=1
                 """.formatted(
                         node + 1,
                         port(ports, node, 0),

@@ -133,6 +133,16 @@ class LauncherTest {
         assertThat(Integer.parseInt(run.output().strip())).isBetween(1, 1_000_000);
     }
 
+    /** After a restart, members' sessions run down while the coordinator loads its classes. */
+    @Test
+    void classArchiveCoversTheGroupCoordinator() throws Exception {
+        Shell.Run run = Shell.run(
+                Map.of("FLOTILLA_OPTS", "-XX:+PrintSharedArchiveAndExit"),
+                SCRIPTS + "/flotilla --version | grep io.flotilla.broker.coordinator.group");
+
+        assertThat(run.output()).contains("GroupRecordSerde");
+    }
+
     /** A truncated class archive would crash the JVM. */
     @Test
     void truncatedClassArchiveIsIgnored() throws Exception {
