@@ -18,16 +18,17 @@
 #   scale-up        to four brokers
 #   scale-down      back to three
 #   kubectl-scale   to four with kubectl, and back with Helm; with --tls, it must be refused
+#   rollback        upgrade to four brokers and another tag of the image, then roll back
 #   secrets         with --tls: renew the certificate, and add a user
 #   restart-all     delete all pods at once (unplanned)
 #   verify          read everything back, and compare the replicas
 #
-# It needs root on Debian, micromamba and a container engine, and takes about ten minutes. Logs are in target/kubernetes/logs.
+# It needs root on Debian, micromamba and a container engine, and takes about 15 minutes. Logs are in target/kubernetes/logs.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-all=(image invalid-values install helm-test upgrade delete-pod delete-volume scale-up scale-down kubectl-scale secrets restart-all verify)
+all=(image invalid-values install helm-test upgrade delete-pod delete-volume scale-up scale-down kubectl-scale rollback secrets restart-all verify)
 tls=false keep=false requested=() steps=()
 for argument in "$@"; do
   case $argument in

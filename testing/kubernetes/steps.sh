@@ -124,6 +124,12 @@ await_fourth_broker() {
   say "  broker 4 has $(replicas_on 4) replicas"
 }
 
+check_fourth_broker_removed() {
+  equals 0 replicas_on 4
+  equals '[1,2,3]' admin_json '[.brokers[].id] | sort' cluster describe
+  await_healthy 3
+}
+
 scale_up() {
   local pods
   pods=$(voter_pods)
@@ -136,9 +142,7 @@ scale_up() {
 scale_down() {
   fails "must be drained" kubectl scale statefulset flotilla --replicas 3
   upgrade --set replicas=3 "$@"
-  equals 0 replicas_on 4
-  equals '[1,2,3]' admin_json '[.brokers[].id] | sort' cluster describe
-  await_healthy 3
+  check_fourth_broker_removed
 }
 
 scale_with_kubectl() {
@@ -150,6 +154,20 @@ scale_with_kubectl() {
   await_fourth_broker
   fails "must be drained" kubectl patch statefulset flotilla --patch '{"spec": {"replicas": 3}}'
   scale_down --force-conflicts
+}
+
+# The rollback must drain a broker and replace the other pods at once.
+roll_back() {
+  local images='map(.spec.containers[0].image) | unique[]'
+  quietly ctr --namespace k8s.io images tag --force localhost/flotilla:test localhost/flotilla:next
+  upgrade --set image.tag=next,replicas=4
+  quietly kubectl rollout status statefulset/flotilla --timeout 10m
+  await_fourth_broker
+  equals localhost/flotilla:next nodes "$images"
+  quietly helm rollback flotilla --wait --timeout 10m
+  quietly kubectl rollout status statefulset/flotilla --timeout 10m
+  check_fourth_broker_removed
+  equals localhost/flotilla:test nodes "$images"
 }
 
 restart_all() {
@@ -185,6 +203,7 @@ for step in "${@:2}"; do
     scale-up) under_load planned scale_up ;;
     scale-down) under_load planned scale_down ;;
     kubectl-scale) under_load planned scale_with_kubectl ;;
+    rollback) under_load planned roll_back ;;
     secrets) under_load planned change_secrets ;;
     restart-all) under_load unplanned restart_all ;;
     verify) verify ;;
