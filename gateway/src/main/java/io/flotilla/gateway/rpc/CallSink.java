@@ -52,7 +52,7 @@ final class CallSink<R> implements ResponseSink<R> {
     }
 
     private synchronized void close(Status status, Metadata trailers) {
-        if (!closed) {
+        if (!closed && !call.isCancelled()) {
             closed = true;
             call.close(status, trailers);
         }

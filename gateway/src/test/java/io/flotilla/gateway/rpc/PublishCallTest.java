@@ -27,6 +27,7 @@ class PublishCallTest {
     private final List<Status> closed = new ArrayList<>();
     private int requested;
     private boolean ready = true;
+    private boolean cancelled;
     private final PublishCall stream =
             new PublishCall(new RecordingCall(), new ManualSession(), Runnable::run, length -> 1);
 
@@ -43,6 +44,18 @@ class PublishCallTest {
         pending.get(0).complete(response(0));
         assertThat(sent).containsExactly(response(0), response(1));
         assertThat(closed).containsExactly(Status.OK);
+    }
+
+    @Test
+    void cancelledCallDoesNotEndWithOk() {
+        stream.onMessage(request(1));
+        stream.onHalfClose();
+
+        cancelled = true;
+        pending.get(0).complete(response(0));
+
+        assertThat(sent).isEmpty();
+        assertThat(closed).isEmpty();
     }
 
     @Test
@@ -160,7 +173,7 @@ class PublishCallTest {
 
         @Override
         public boolean isCancelled() {
-            return false;
+            return cancelled;
         }
 
         @Override
