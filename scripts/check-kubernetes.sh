@@ -23,7 +23,7 @@
 #   restart-all     delete all pods at once (unplanned)
 #   verify          read everything back, and compare the replicas
 #
-# It needs root on Debian, micromamba and a container engine, and takes about 15 minutes. Logs are in target/kubernetes/logs.
+# It needs root on Debian, micromamba and a container engine, and takes about 20 minutes. Logs are in target/kubernetes/logs.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
