@@ -101,6 +101,7 @@ class DirectorySpaceTest {
         broken.silent = true;
         disk.limitFreeBytes(Long.MAX_VALUE);
         tracker.refresh();
+        assertThat(tracker.acceptsLeaderAppends()).isFalse();
         tracker.onAppended(MIN);
         assertThat(tracker.acceptsLeaderAppends()).isFalse();
         broken.silent = false;
