@@ -117,6 +117,11 @@ public interface FetchTransport {
 
     /** Receives the result of an offset lookup. */
     interface OffsetListener {
+        /** Whether the result is no longer needed, so that {@link OffsetLookup} stops retrying. */
+        default boolean isAbandoned() {
+            return false;
+        }
+
         void found(FoundOffset offset);
 
         /** Called by {@link OffsetLookup}, which knows the id that the topic name resolved to. */

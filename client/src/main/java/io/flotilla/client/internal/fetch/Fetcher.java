@@ -60,7 +60,8 @@ public final class Fetcher implements FetchLinks.Listener {
         this.lookup = ports.lookup();
         this.links = new FetchLinks(ports.transport(), this, settings, ports.random());
         this.backoff = new Backoff(settings.pauses().retries(), ports.random()::nextDouble);
-        this.positions = new PositionCheck(settings, metadata, ports.transport(), lookup, this::report);
+        this.positions =
+                new PositionCheck(settings, metadata, ports.transport(), lookup, this::report, this::isAssigned);
     }
 
     /** Starts or restarts a partition at an offset; {@link Cursor#NO_OFFSET} lets the reset policy find one. */
@@ -438,8 +439,12 @@ public final class Fetcher implements FetchLinks.Listener {
         return flight.equals(cursor.flight) ? cursor : null;
     }
 
+    private boolean isAssigned(Cursor cursor) {
+        return cursors.get(cursor.partition) == cursor;
+    }
+
     private void report(Cursor cursor, FetchEvent event) {
-        if (cursors.get(cursor.partition) == cursor) {
+        if (isAssigned(cursor)) {
             buffer.put(event);
         }
     }

@@ -104,7 +104,7 @@ public final class OffsetLookup {
         }
     }
 
-    /** Starts a lookup. Exactly one listener method is called, on the loop. */
+    /** Starts a lookup. Unless it is abandoned, the listener gets one result or error, on the loop. */
     public void find(
             PartitionName partition, OffsetQuestion query, long timeoutMs, FetchTransport.OffsetListener listener) {
         metadata.follow(partition.topic());
@@ -137,6 +137,10 @@ public final class OffsetLookup {
     }
 
     private long advance(Request request, long now) {
+        if (request.listener.isAbandoned()) {
+            open.remove(request);
+            return NEVER;
+        }
         if (!request.started) {
             request.started = true;
             request.startedNanos = now;

@@ -17,6 +17,7 @@ import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +38,7 @@ final class PositionCheck {
     private final FetchTransport transport;
     private final OffsetLookup lookup;
     private final Reports reports;
+    private final Predicate<Cursor> assigned;
 
     /** Passes events on, unless the cursor has been replaced. */
     interface Reports {
@@ -48,12 +50,14 @@ final class PositionCheck {
             MetadataFollower metadata,
             FetchTransport transport,
             OffsetLookup lookup,
-            Reports reports) {
+            Reports reports,
+            Predicate<Cursor> assigned) {
         this.settings = settings;
         this.metadata = metadata;
         this.transport = transport;
         this.lookup = lookup;
         this.reports = reports;
+        this.assigned = assigned;
     }
 
     /** Whether the position is valid for this leader. If not, starts the lookup or validation that it needs. */
@@ -92,6 +96,11 @@ final class PositionCheck {
         cursor.offset = Cursor.NO_OFFSET;
         cursor.lastEpoch = Cursor.NO_EPOCH;
         lookup.find(cursor.partition, new OffsetQuestion(where, 0), SEARCH_MS, new FetchTransport.OffsetListener() {
+            @Override
+            public boolean isAbandoned() {
+                return !assigned.test(cursor);
+            }
+
             @Override
             public void foundIn(TopicId topic, FoundOffset found) {
                 cursor.lookupInFlight = false;
