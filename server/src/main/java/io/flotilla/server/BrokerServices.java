@@ -119,7 +119,7 @@ final class BrokerServices {
         this.gatewayChannels = base.newChannels(() -> List.of(forwardedLogs, forwardedGroups));
         this.topics = new TopicResolver(
                 base.applied::image, lookups.controllerRevision(), base.revisions::await, base.security.authorizer());
-        GatewayContext gateway = gateway(base, self, gatewayPath, coordinator);
+        GatewayContext gateway = gateway(base, self, gatewayPath, engine, coordinator);
         this.publish = new PublishApi(gateway);
         this.transact = new TransactApi(gateway, transactions);
         this.consume = new ConsumeApi(gateway);
@@ -171,12 +171,14 @@ final class BrokerServices {
                 base.config.replication().probeTimeoutMs());
     }
 
-    private GatewayContext gateway(BrokerContext base, Endpoint self, DataPath path, GroupEngine coordinator) {
+    private GatewayContext gateway(
+            BrokerContext base, Endpoint self, DataPath path, ReplicaEngine engine, GroupEngine coordinator) {
         return new GatewayContext(
                 self,
                 base.applied::image, // not base.image, which is updated separately and can lag behind this one
                 () -> cutOff.isCutOff() || isolation.isControllerLost(),
                 cutOff::isCutOff,
+                () -> engine.fetcher().unreachableBrokers(2 * isolation.sessionNanos()),
                 topics,
                 ids,
                 new GrpcTransports(

@@ -27,6 +27,8 @@ import java.util.random.RandomGenerator;
  * @param controllerLost whether the controller has been silent for longer than its failover takes, so that the image
  *     may be stale
  * @param cutOff whether all other nodes are silent, which is known sooner and implies {@code controllerLost}
+ * @param unreachable the brokers in service that have not responded to this broker's replica fetcher for longer than
+ *     their fencing would take
  * @param loops each stream's state is confined to one of them
  * @param publishLoops run the partition writers; a long task there can delay a partition
  * @param uuids the only source of randomness, so that the simulator can seed it
@@ -36,6 +38,7 @@ public record GatewayContext(
         Supplier<MetadataImage> image,
         BooleanSupplier controllerLost,
         BooleanSupplier cutOff,
+        Supplier<List<Integer>> unreachable,
         TopicResolver topics,
         ProducerIdSource producerIds,
         Transports transports,

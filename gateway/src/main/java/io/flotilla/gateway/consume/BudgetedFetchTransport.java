@@ -6,6 +6,7 @@ import io.flotilla.client.internal.routing.Location;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.Limits;
+import io.flotilla.gateway.stream.Outages;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
@@ -58,8 +59,7 @@ final class BudgetedFetchTransport implements FetchTransport {
     /** The lease requested for the first queued fetch; it may not be granted yet. */
     private @Nullable Lease nextLease;
 
-    /** Brokers whose streams keep breaking without a response. */
-    private final Map<Endpoint, Outage> outages = new LinkedHashMap<>();
+    private final Outages<Endpoint> outages = new Outages<>();
 
     /** When the stream began waiting for a successful fetch; Long.MAX_VALUE while it is not waiting. */
     private long progressNanos;
@@ -68,14 +68,12 @@ final class BudgetedFetchTransport implements FetchTransport {
 
     private @Nullable FlotillaError corruptOnlyCopy;
 
-    private record Outage(long firstNanos, long lastNanos) {}
-
     private record Key(TopicId topic, int partition) {}
 
     /** @param leaseBytes 0 for a long poll */
     private record Fetch(BrokerStream stream, FetchCommand command, int leaseBytes) {}
 
-    private record InFlight(Fetch fetch, Lease lease, long deadlineNanos) {}
+    private record InFlight(Fetch fetch, Lease lease, long sentNanos, long deadlineNanos) {}
 
     /**
      * @param onResponse takes over the task that frees the memory of the response that the fetcher has just received
@@ -144,17 +142,22 @@ final class BudgetedFetchTransport implements FetchTransport {
         return Math.min(RECHECK_NANOS, progressNanos + Limits.TIMEOUT_NANOS - now);
     }
 
-    /**
-     * Fails the stream if a leader stays unreachable for 30 s. A dead leader would have been replaced by then, so this
-     * broker is probably partitioned from it.
-     */
-    private void checkOutage(Endpoint broker) {
+    /** Throws if the leader stays unreachable, even while the stream's other partitions make progress. */
+    private void checkOutage(Endpoint broker, long sentNanos, FlotillaError error) {
         long now = clock.nanos();
-        Outage known = outages.get(broker);
-        long first = known == null || now - known.lastNanos() > Limits.TIMEOUT_NANOS / 2 ? now : known.firstNanos();
-        outages.put(broker, new Outage(first, now));
-        if (now - first >= Limits.TIMEOUT_NANOS) {
+        lastError = error.message();
+        outages.onFailure(broker, sentNanos, now);
+        if (outages.unreachable(now).contains(broker)) {
             throw unavailable("the leader at " + broker);
+        }
+    }
+
+    /** A partition sends no fetch until its lookup succeeds. A transport failure has the code of a timeout. */
+    private void onLookupEnded(Location where, long sentNanos, @Nullable FlotillaError error) {
+        if (error != null && error.code() == ErrorCode.REQUEST_TIMED_OUT) {
+            checkOutage(where.leader().endpoint(), sentNanos, error);
+        } else {
+            outages.onResponse(where.leader().endpoint());
         }
     }
 
@@ -215,8 +218,9 @@ final class BudgetedFetchTransport implements FetchTransport {
     private void transmit(Fetch fetch, Lease lease, int bytesMax, int waitMs) {
         FetchCommand command = fetch.command();
         long timeoutMs = TIMEOUT_MS * Math.max(1, lease.bytes() / BatchLayout.BASE_ENTRY_BYTES);
-        long deadline = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(waitMs + timeoutMs);
-        inFlight.put(command.correlationId(), new InFlight(fetch, lease, deadline));
+        long now = clock.nanos();
+        long deadline = now + TimeUnit.MILLISECONDS.toNanos(waitMs + timeoutMs);
+        inFlight.put(command.correlationId(), new InFlight(fetch, lease, now, deadline));
         fetch.stream()
                 .call
                 .send(new FetchCommand(
@@ -249,20 +253,22 @@ final class BudgetedFetchTransport implements FetchTransport {
 
     @Override
     public void findOffsets(Endpoint leader, List<OffsetCall> queries, long timeoutMs) {
-        delegate.findOffsets(
-                leader, queries.stream().map(this::checkingCorruption).toList(), timeoutMs);
+        delegate.findOffsets(leader, queries.stream().map(this::monitored).toList(), timeoutMs);
     }
 
-    private OffsetCall checkingCorruption(OffsetCall call) {
+    private OffsetCall monitored(OffsetCall call) {
+        long sentNanos = clock.nanos();
         return new OffsetCall(call.where(), call.query(), new OffsetListener() {
             @Override
             public void found(FoundOffset offset) {
+                onLookupEnded(call.where(), sentNanos, null);
                 call.listener().found(offset);
             }
 
             @Override
             public void failed(FlotillaError error) {
                 checkCorruption(error);
+                onLookupEnded(call.where(), sentNanos, error);
                 call.listener().failed(error);
             }
         });
@@ -282,7 +288,20 @@ final class BudgetedFetchTransport implements FetchTransport {
 
     @Override
     public void endOfEpoch(Location where, int epoch, long timeoutMs, EpochListener listener) {
-        delegate.endOfEpoch(where, epoch, timeoutMs, listener);
+        long sentNanos = clock.nanos();
+        delegate.endOfEpoch(where, epoch, timeoutMs, new EpochListener() {
+            @Override
+            public void ended(long endOffset) {
+                onLookupEnded(where, sentNanos, null);
+                listener.ended(endOffset);
+            }
+
+            @Override
+            public void failed(FlotillaError error) {
+                onLookupEnded(where, sentNanos, error);
+                listener.failed(error);
+            }
+        });
     }
 
     private final class BrokerStream implements FetchStream, StreamListener {
@@ -324,7 +343,7 @@ final class BudgetedFetchTransport implements FetchTransport {
                 return;
             }
             responded = true;
-            outages.remove(broker);
+            outages.onResponse(broker);
             Lease lease = sent.lease();
             long allowedBytes = lease.bytes();
             lease.tryResize(response.batches().remaining());
@@ -348,12 +367,16 @@ final class BudgetedFetchTransport implements FetchTransport {
 
         @Override
         public void broken(FlotillaError error) {
+            long sentNanos = inFlight.values().stream()
+                    .filter(sent -> sent.fetch().stream() == this)
+                    .mapToLong(InFlight::sentNanos)
+                    .min()
+                    .orElseGet(clock::nanos);
             close();
             if (error.code() == ErrorCode.UNSUPPORTED_VERSION) {
                 throw error.exception();
             }
-            lastError = error.message();
-            checkOutage(broker);
+            checkOutage(broker, sentNanos, error);
             listener.broken(error);
         }
 

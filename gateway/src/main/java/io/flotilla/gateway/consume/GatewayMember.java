@@ -12,6 +12,7 @@ import io.flotilla.client.internal.group.PollDeadline;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.consume.Delivery.Range;
 import io.flotilla.gateway.stream.AbstractSession;
+import io.flotilla.gateway.stream.LeaderCheck;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -52,6 +53,7 @@ final class GatewayMember implements RecordFeed.Listener {
     private final GroupCore group;
     private final RecordFeed feed;
     private final AckWindow window;
+    private final LeaderCheck leaders;
     /** Null unless the stream is transactional. */
     private final @Nullable TransactionalOffsets transactional;
 
@@ -91,6 +93,12 @@ final class GatewayMember implements RecordFeed.Listener {
                 settings.readCommitted(),
                 this);
         this.window = new AckWindow(session.sink.memory(), this::onAcked);
+        this.leaders = new LeaderCheck(
+                context,
+                context.unreachable(),
+                () -> owned.keySet().stream()
+                        .filter(partition -> !revoking.contains(partition))
+                        .map(GroupPartition::name));
         String memberId = context.uuids().get().toString();
         this.transactional =
                 settings.transactional() ? new TransactionalOffsets(session, settings.group(), memberId) : null;
@@ -264,6 +272,12 @@ final class GatewayMember implements RecordFeed.Listener {
     @Override
     public void onFailure(PartitionPosition partition, FlotillaError error) {
         readFailure = error;
+    }
+
+    void checkLeaders(long now) {
+        if (readFailure == null) {
+            readFailure = leaders.poll(now);
+        }
     }
 
     /** Commits and sends heartbeats; returns nanoseconds until the next timed work. */

@@ -135,6 +135,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         }
         checkRequiredTopics();
         current.reconcile();
+        current.checkLeaders(now);
         long wait = sink.isReady() ? respond(current, now) : NEVER;
         wait = Math.min(wait, checkProgress(current, now));
         wait = Math.min(wait, current.advance(now));

@@ -11,6 +11,7 @@ import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.ConsumeMemory;
+import io.flotilla.gateway.stream.LeaderCheck;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 /** A Read stream: finds the start offsets, reports them, and then delivers records. Confined to the loop. */
 final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> implements RecordFeed.Listener {
     private final ReadRequest request;
+    private final LeaderCheck leaders;
     private final Set<PartitionPosition> unfinished = new LinkedHashSet<>();
 
     /** Partitions that start at their earliest record and have delivered none: retention may still move their start. */
@@ -63,6 +65,8 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             ReadRequest request) {
         super(context, memory, loop, caller, sink);
         this.request = request;
+        this.leaders = new LeaderCheck(
+                context, context.unreachable(), () -> unfinished.stream().map(partition -> partition.name));
     }
 
     void start(@Nullable Map<Integer, Long> ends) {
@@ -214,6 +218,9 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         started |= pendingLookups == 0;
         if (started && !startOffsets.isEmpty() && sink.isReady()) {
             sendStartOffsets();
+        }
+        if (failure == null) {
+            failure = leaders.poll(now);
         }
         if (canDeliver() && failure == null) {
             deliver(records.poll((int) Math.min(recordsLeft, Limits.RESPONSE_RECORDS_MAX), messageBytesMax));

@@ -7,6 +7,7 @@ import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.stream.Outages;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -69,6 +70,7 @@ final class PendingReceive {
     private final ControlLoop loop;
     private final Router<ShareRequest, ShareResponse> router;
     private final Map<Integer, Long> slowUntilNanos;
+    private final Outages<Integer> outages;
     private final LeaderRanking ranking;
     private final ReceiveRequest request;
     private final CallContext caller;
@@ -119,6 +121,7 @@ final class PendingReceive {
             ControlLoop loop,
             Router<ShareRequest, ShareResponse> router,
             Map<Integer, Long> slowUntilNanos,
+            Outages<Integer> outages,
             LeaderRanking ranking,
             ReceiveRequest request,
             CallContext caller,
@@ -127,6 +130,7 @@ final class PendingReceive {
         this.loop = loop;
         this.router = router;
         this.slowUntilNanos = slowUntilNanos;
+        this.outages = outages;
         this.ranking = ranking;
         this.request = request;
         this.checkGroup = checkGroup;
@@ -216,6 +220,7 @@ final class PendingReceive {
                     .exception();
         }
         asking = true;
+        long sentNanos = context.clock().nanos();
         CompletableFuture<ShareResponse> call = call(target, Math.max(1, request.getMaxRecords()), 0);
         CompletableFuture<ShareResponse> response = router.calls().failOnMove(target.asLeader(), call.copy());
         ControlLoop.Timer timer = loop.after(
@@ -239,6 +244,9 @@ final class PendingReceive {
             tryNext();
         };
         then(response, acquired -> onEnded.accept(() -> onAcquired(target, acquired.getAcquired())), failure -> {
+            if (failure.code() == ErrorCode.REQUEST_TIMED_OUT) {
+                outages.onFailure(target.broker(), sentNanos, context.clock().nanos());
+            }
             then(call, late -> deliver(late.getAcquired().getRecordsList()), same -> {});
             onEnded.accept(() -> onFailure(failure));
         });
@@ -281,6 +289,7 @@ final class PendingReceive {
 
     private void onAcquired(Target target, AcquiredRecords acquired) {
         slowUntilNanos.remove(target.broker());
+        outages.onResponse(target.broker());
         ranking.onResponse(
                 target.broker(),
                 isLocal(target.broker()),

@@ -10,6 +10,7 @@ import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
+import io.flotilla.gateway.stream.Outages;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -39,6 +40,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Receives and acknowledges records of share groups through any broker. Both need READ on the group and the topics. An
@@ -65,6 +67,8 @@ public final class QueueApi {
 
     /** By broker id: until when a leader that did not respond in time is asked last. */
     private final Map<Integer, Long> slowUntilNanos = new ConcurrentHashMap<>();
+
+    private final Outages<Integer> outages = new Outages<>();
 
     public QueueApi(GatewayContext context, Router<ShareRequest, ShareResponse> router, Authorizer authorizer) {
         this.context = context;
@@ -102,11 +106,20 @@ public final class QueueApi {
                         loop,
                         router,
                         slowUntilNanos,
+                        outages,
                         ranking,
                         request,
                         caller,
                         () -> checkGroup(request.getGroup(), caller))
                 .start(calls.getAndIncrement());
+    }
+
+    /** Includes the leaders from which this broker replicates nothing, which takes longer. */
+    List<Integer> unreachableBrokers() {
+        return Stream.concat(
+                        context.unreachable().get().stream(),
+                        outages.unreachable(context.clock().nanos()).stream())
+                .toList();
     }
 
     /** A queue's topic has the name of its group, so a worker need not name it. */
@@ -233,9 +246,15 @@ public final class QueueApi {
 
     private CompletableFuture<AcknowledgeResponse> send(
             String group, Batch batch, Retrier retrier, CallContext caller) {
+        // Leaves the client time to retry on another broker before the locks expire.
+        Retrier whileReachable = new Retrier(
+                context,
+                retrier.loop(),
+                retrier.deadlineNanos(),
+                retrier.giveUp().or(code -> hasUnreachableLeader(batch.partition)));
         return context.topics()
                 .resolve(batch.partition, AclOperation.READ, caller.until(retrier.deadlineNanos()))
-                .thenCompose(topic -> retrier.call(
+                .thenCompose(topic -> whileReachable.call(
                         "the partition's leader",
                         () -> router.toLeader(
                                         batch.partition,
@@ -244,6 +263,15 @@ public final class QueueApi {
                                                 .setAcknowledge(batch.records)
                                                 .build())
                                 .thenApply(ShareResponse::getAcknowledged)));
+    }
+
+    private boolean hasUnreachableLeader(PartitionId partition) {
+        return context.image()
+                .get()
+                .topics()
+                .partition(partition)
+                .filter(state -> unreachableBrokers().contains(state.leader()))
+                .isPresent();
     }
 
     /** Leaves out all but the first 100 messages, so that the response fits into a stock client's limit. */

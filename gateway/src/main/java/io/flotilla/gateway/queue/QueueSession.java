@@ -2,10 +2,12 @@ package io.flotilla.gateway.queue;
 
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.ConsumeSession;
+import io.flotilla.gateway.stream.LeaderCheck;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
@@ -29,6 +31,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +61,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private static final int UNREAD_CONFIRMATIONS_MAX = 10_000;
 
     private final QueueApi queues;
+    private final LeaderCheck leaders;
     private final LeaderRanking ranking = new LeaderRanking();
     private final PrefetchWindow window = new PrefetchWindow();
 
@@ -97,6 +102,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             QueueApi queues) {
         super(context, memory, loop, caller, sink);
         this.queues = queues;
+        this.leaders = new LeaderCheck(context, queues::unreachableBrokers, this::partitions);
         this.sentNanos = context.clock().nanos();
         this.receiveNanos = sentNanos;
         this.renewNanos = sentNanos;
@@ -206,6 +212,13 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 : ack;
     }
 
+    private Stream<PartitionName> partitions() {
+        return QueueApi.topics(Objects.requireNonNull(subscription)).stream()
+                .flatMap(name -> currentTopic(name).stream())
+                .flatMap(topic -> IntStream.range(0, topic.partitions().size())
+                        .mapToObj(number -> new PartitionName(topic.name(), number)));
+    }
+
     private ShareGroupConfig config() {
         return context.image()
                 .get()
@@ -232,6 +245,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             readNext = null;
         }
         long wait = renew(current, now);
+        if (receiveFailure == null) {
+            receiveFailure = leaders.poll(now);
+        }
         if (receiveFailure != null && !window.hasLocks()) {
             throw receiveFailure.exception();
         } else if (!ready) {

@@ -81,6 +81,7 @@ class QueueRedriveTest {
                 () -> image,
                 () -> false,
                 () -> false,
+                List::of,
                 new TopicResolver(
                         () -> image,
                         CompletableFuture::new,

@@ -20,7 +20,19 @@ class RetrierTest {
 
     private final ManualLoop loop = new ManualLoop();
     private final GatewayContext context = new GatewayContext(
-            null, null, null, null, null, null, null, List.of(loop), List.of(loop), null, loop, () -> new UUID(0, 0));
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            List.of(loop),
+            List.of(loop),
+            null,
+            loop,
+            () -> new UUID(0, 0));
     private final List<CompletableFuture<AcknowledgeResponse>> attempts = new ArrayList<>();
     private final CompletableFuture<AcknowledgeResponse> result = new Retrier(
                     context, loop, TimeUnit.SECONDS.toNanos(5), code -> false)

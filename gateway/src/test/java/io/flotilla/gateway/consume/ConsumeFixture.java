@@ -47,6 +47,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     static final String TOPIC = "orders";
     public static final TopicId TOPIC_ID = new TopicId(new UUID(1, 2));
     private static final Endpoint BROKER = new Endpoint("localhost", 1);
+    static final Endpoint OTHER_BROKER = new Endpoint("localhost", 2);
 
     public final MemoryBudget budget = new MemoryBudget(64 << 20, 10_000, this);
     final FakeLeader leader = new FakeLeader(this);
@@ -58,6 +59,8 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     private final ConsumeApi api;
     private final List<StreamSession> sessions = new ArrayList<>();
     boolean controllerLost;
+    List<Integer> unreachable = List.of();
+    private int secondLeader = 1;
     private MetadataImage image = MetadataImage.EMPTY;
 
     final class Sink<R> implements ResponseSink<R> {
@@ -116,6 +119,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
                 () -> image,
                 () -> controllerLost,
                 () -> false,
+                () -> unreachable,
                 topics,
                 CompletableFuture::new,
                 this,
@@ -128,9 +132,19 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     }
 
     void createTopic(TopicId id) {
-        PartitionState state = new PartitionState(List.of(), List.of(), List.of(), 1, 0, 0, -1, PartitionPlan.NONE);
-        TopicImage topic = TopicImage.empty(TOPIC, id).withPartition(0, state).withPartition(1, state);
+        TopicImage topic =
+                TopicImage.empty(TOPIC, id).withPartition(0, ledBy(1)).withPartition(1, ledBy(secondLeader));
         image = image.withTopics(MetadataImage.EMPTY.topics().with(topic)).withRevision(image.revision() + 1);
+    }
+
+    private static PartitionState ledBy(int broker) {
+        return new PartitionState(List.of(), List.of(), List.of(), broker, 0, 0, -1, PartitionPlan.NONE);
+    }
+
+    /** Makes broker 2 the leader of partition 1, for the streams that subscribe later. */
+    void spreadLeaders() {
+        secondLeader = 2;
+        createTopic(TOPIC_ID);
     }
 
     void setFeatureLevel(int level) {
@@ -175,13 +189,16 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     @Override
     public WatchTransport watch(CallContext caller, Executor loop) {
         PartitionView partition = new PartitionView(1, 0, 0, List.of(1), List.of(1), List.of());
+        PartitionView second = new PartitionView(secondLeader, 0, 0, List.of(1, 2), List.of(1, 2), List.of());
         MetadataUpdate snapshot = new MetadataUpdate(
                 new MetadataUpdate.Point("history", 1),
                 true,
                 true,
-                new MetadataUpdate.Brokers(List.of(new BrokerNode(1, BROKER, "", false)), List.of()),
+                new MetadataUpdate.Brokers(
+                        List.of(new BrokerNode(1, BROKER, "", false), new BrokerNode(2, OTHER_BROKER, "", false)),
+                        List.of()),
                 new MetadataUpdate.Topics(
-                        List.of(new TopicView(TOPIC, TOPIC_ID, List.of(partition, partition), Map.of())), List.of()));
+                        List.of(new TopicView(TOPIC, TOPIC_ID, List.of(partition, second), Map.of())), List.of()));
         return new WatchTransport() {
             @Override
             public Watch open(Endpoint broker, Request request, Listener listener) {

@@ -24,6 +24,7 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     final Map<Integer, Long> committed = new TreeMap<>();
     final ArrayDeque<Commit> commits = new ArrayDeque<>();
     List<Integer> owned = List.of();
+    OptionalInt committedEpoch = OptionalInt.empty();
     boolean left;
     /** Whether an open transaction holds the offsets. */
     boolean unstable;
@@ -92,7 +93,7 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
         for (GroupPartition partition : partitions) {
             Long offset = committed.get(partition.name().partition());
             if (offset != null) {
-                found.put(partition, new Committed(offset, OptionalInt.empty(), ""));
+                found.put(partition, new Committed(offset, committedEpoch, ""));
             }
         }
         loop.execute(() -> listener.onResponse(new Offsets(found, Map.of())));

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The leader of two partitions. Each fetch returns one batch. */
@@ -33,6 +34,10 @@ final class FakeLeader {
     int unreleasedResponses;
     boolean frozen;
     boolean poolsResponses;
+
+    /** Requests to this broker time out. */
+    @Nullable
+    Endpoint partitioned;
 
     /** Fails every fetch. */
     @Nullable
@@ -127,6 +132,10 @@ final class FakeLeader {
 
             @Override
             public void findOffsets(Endpoint leader, List<OffsetCall> queries, long timeoutMs) {
+                if (leader.equals(partitioned)) {
+                    queries.forEach(query -> timeOut(timeoutMs, query.listener()::failed));
+                    return;
+                }
                 for (OffsetCall query : frozen ? List.<OffsetCall>of() : queries) {
                     long offset = query.query().spec() == OffsetSpec.LATEST
                             ? end(query.where().partition())
@@ -137,7 +146,17 @@ final class FakeLeader {
 
             @Override
             public void endOfEpoch(Location where, int epoch, long timeoutMs, EpochListener listener) {
-                loop.execute(() -> listener.ended(end(where.partition())));
+                if (where.leader().endpoint().equals(partitioned)) {
+                    timeOut(timeoutMs, listener::failed);
+                } else {
+                    loop.execute(() -> listener.ended(end(where.partition())));
+                }
+            }
+
+            private void timeOut(long timeoutMs, Consumer<FlotillaError> listener) {
+                FlotillaError error = FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, "DEADLINE_EXCEEDED");
+                timers.after(
+                        TimeUnit.MILLISECONDS.toNanos(timeoutMs), () -> loop.execute(() -> listener.accept(error)));
             }
         };
     }
@@ -163,7 +182,7 @@ final class FakeLeader {
         }
 
         private void respond(FetchCommand fetch) {
-            if (closed || frozen) {
+            if (closed || frozen || fetch.where().leader().endpoint().equals(partitioned)) {
                 return;
             }
             if (streamError == null) {

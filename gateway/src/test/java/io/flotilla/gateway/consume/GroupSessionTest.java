@@ -14,12 +14,14 @@ import io.flotilla.proto.v1.RecordAck;
 import io.flotilla.proto.v1.Subscribe;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -272,6 +274,71 @@ class GroupSessionTest {
         assertThat(sink.status).isEqualTo("open");
         assertThat(gateway.budget.usedBytes()).isLessThanOrEqualTo(halfwayBytes);
         assertThat(gateway.watchedTopics).contains("orders", "orders-100").hasSizeLessThan(50);
+    }
+
+    /** The first request for the partition is an offset lookup, a truncation check or a fetch. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, true", "true, false"})
+    void oneLeaderThatNeverRespondsFailsTheStreamAtItsTimeout(boolean hasOffset, boolean hasEpoch) {
+        gateway.spreadLeaders();
+        leader.partitioned = ConsumeFixture.OTHER_BROKER;
+        coordinator.committed.putAll(hasOffset ? Map.of(1, 0L) : Map.of());
+        coordinator.committedEpoch = hasEpoch ? OptionalInt.of(0) : OptionalInt.empty();
+        join(subscribe);
+
+        gateway.pass(Limits.TIMEOUT_MS - 1);
+        assertThat(sink.status).isEqualTo("open");
+        gateway.pass(3_000);
+
+        assertThat(sink.status).startsWith("LEADER_NOT_AVAILABLE").contains("localhost:2", "retry on another broker");
+        assertThat(coordinator.left).isTrue();
+    }
+
+    @Test
+    void separateOutagesOfALeaderDoNotAddUp() {
+        gateway.spreadLeaders();
+        leader.partitioned = ConsumeFixture.OTHER_BROKER;
+        join(subscribe);
+        for (int i = 0; i < 5; i++) {
+            gateway.pass(12_000);
+            leader.partitioned = null;
+            gateway.pass(16_000);
+            leader.partitioned = ConsumeFixture.OTHER_BROKER;
+        }
+        assertThat(sink.status).isEqualTo("open");
+    }
+
+    @Test
+    void anUnreachableLeaderFailsTheStreamOnceItsDeliveredRecordsAreCommitted() {
+        gateway.spreadLeaders();
+        leader.partitioned = ConsumeFixture.OTHER_BROKER;
+        gateway.unreachable = List.of(2);
+        leader.append(0, 2, 1);
+        join(subscribe);
+        gateway.pass(6_000);
+        leader.append(0, 2, 1);
+        gateway.pass(1_000);
+        assertThat(offsets()).containsExactly(0L, 1L);
+        assertThat(sink.status).isEqualTo("open");
+
+        send(ack(1));
+
+        assertThat(commit()).isEqualTo(Map.of(0, 2L));
+        assertThat(sink.status).startsWith("LEADER_NOT_AVAILABLE").contains("broker 2, the leader of orders-1");
+        assertThat(coordinator.left).isTrue();
+    }
+
+    @Test
+    void anUnreachableLeaderOfARevokedPartitionDoesNotFailTheStream() {
+        gateway.spreadLeaders();
+        leader.partitioned = ConsumeFixture.OTHER_BROKER;
+        gateway.unreachable = List.of(2);
+        join(subscribe);
+
+        coordinator.assign(0);
+        gateway.pass(3 * Limits.TIMEOUT_MS);
+
+        assertThat(sink.status).isEqualTo("open");
     }
 
     private void join(Subscribe.Builder request) {

@@ -232,6 +232,20 @@ class ReadSessionTest {
     }
 
     @Test
+    void anUnreachableLeaderFailsOnlyTheReadsOfItsPartitions() {
+        gateway.spreadLeaders();
+        var both = gateway.read(ReadRequest.newBuilder(), ALWAYS_READY);
+        var bystander = gateway.read(ReadRequest.newBuilder().setPartition(0), ALWAYS_READY);
+        leader.partitioned = ConsumeFixture.OTHER_BROKER;
+        gateway.unreachable = List.of(2);
+
+        gateway.pass(6_000);
+
+        assertThat(both.status).startsWith("LEADER_NOT_AVAILABLE").contains("broker 2, the leader of orders-1");
+        assertThat(bystander.status).isEqualTo("open");
+    }
+
+    @Test
     void readDeliversItsBufferedRecordsAndThenFailsIfNoReplicaIsIntact() {
         leader.append(0, 2, 10);
         var sink = gateway.read(ReadRequest.newBuilder().setPartition(0), 1);

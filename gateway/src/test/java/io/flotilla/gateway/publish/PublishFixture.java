@@ -108,6 +108,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                 () -> image,
                 () -> controllerLost,
                 () -> false,
+                List::of,
                 topics,
                 () -> controller.next(),
                 this,

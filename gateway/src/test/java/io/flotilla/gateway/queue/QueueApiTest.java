@@ -7,11 +7,14 @@ import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.cluster.TopicResolver;
+import io.flotilla.gateway.stream.ConsumeMemory;
+import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -29,8 +32,11 @@ import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResponse;
 import io.flotilla.proto.v1.Acknowledgement;
+import io.flotilla.proto.v1.QueueSubscription;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceiveResponse;
+import io.flotilla.proto.v1.ReceiveStreamRequest;
+import io.flotilla.proto.v1.ReceiveStreamResponse;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -52,6 +58,8 @@ class QueueApiTest {
     private final List<Leader> leaders = List.of(new Leader(0), new Leader(1), new Leader(2));
     private MetadataImage image = MetadataImage.EMPTY;
     private final InFlightCalls calls = new InFlightCalls(() -> image);
+    private List<Integer> unreachable = List.of();
+    private final GatewayContext context = context();
     private final QueueApi api = api();
 
     private final class Leader {
@@ -298,6 +306,103 @@ class QueueApiTest {
         assertThat(budget.usedBytes()).isZero();
     }
 
+    @Test
+    void streamFailsOnceALeaderIsUnreachableAndItsOtherRecordsAreAcknowledged() {
+        leaders.get(0).frozen = true;
+        leaders.get(1).records = 1;
+        unreachable = List.of(0);
+        var worker = new Worker();
+        loop.pass(15_000);
+        assertThat(worker.status).isEqualTo("open");
+
+        worker.send(ReceiveStreamRequest.newBuilder()
+                .addAcknowledgements(Acknowledgement.newBuilder().setReceipt(receipt(1))));
+
+        assertThat(worker.status).startsWith("LEADER_NOT_AVAILABLE").contains("broker 0, the leader of jobs-0");
+    }
+
+    @Test
+    void streamFailsIfOneLeaderNeverResponds() {
+        leaders.get(0).frozen = true;
+        var worker = new Worker();
+        loop.pass(29_000);
+        assertThat(worker.status).isEqualTo("open");
+
+        loop.pass(12_000);
+
+        assertThat(worker.status).startsWith("LEADER_NOT_AVAILABLE").contains("broker 0, the leader of jobs-0");
+    }
+
+    @Test
+    void streamOutlastsAnOfflinePartitionAndAReplacedLeader() {
+        leaders.get(2).offline = true;
+        leaders.get(0).frozen = true;
+        unreachable = List.of(0);
+        var worker = new Worker();
+
+        moveFirstPartitionTo(1);
+        loop.pass(120_000);
+
+        assertThat(worker.status).isEqualTo("open");
+    }
+
+    @Test
+    void acknowledgementIsNotRetriedOnceItsLeaderIsUnreachable() {
+        leaders.get(0).frozen = true;
+        unreachable = List.of(1);
+        var response = acknowledge(1);
+        loop.pass(Router.TIMEOUT_MS + 1_000);
+        assertThat(response).isNotDone();
+
+        unreachable = List.of(0);
+        loop.pass(Router.TIMEOUT_MS);
+
+        assertThat(response)
+                .isCompletedWithValueMatching(done -> done.getResults(0).hasError());
+    }
+
+    /** A subscribed ReceiveStream. */
+    private final class Worker implements ResponseSink<ReceiveStreamResponse> {
+        private final CallMemory memory = budget.connect(reason -> {}).openAccount();
+        private final QueueSession session =
+                new QueueSession(context, ConsumeMemory.of(budget), loop, CALLER, this, api);
+        String status = "open";
+
+        Worker() {
+            send(ReceiveStreamRequest.newBuilder()
+                    .setSubscribe(
+                            QueueSubscription.newBuilder().setGroup("workers").addTopics("jobs")));
+        }
+
+        void send(ReceiveStreamRequest.Builder request) {
+            session.onRequest(request.build(), () -> {});
+            loop.pass(0);
+        }
+
+        @Override
+        public void send(ReceiveStreamResponse response) {}
+
+        @Override
+        public boolean isReady() {
+            return true;
+        }
+
+        @Override
+        public void complete() {
+            status = "OK";
+        }
+
+        @Override
+        public void fail(FlotillaError error) {
+            status = error.code() + ": " + error.message();
+        }
+
+        @Override
+        public CallMemory memory() {
+            return memory;
+        }
+    }
+
     private CompletableFuture<ReceiveResponse> receive(int waitMs) {
         var response = api.receive(
                 ReceiveRequest.newBuilder()
@@ -332,8 +437,8 @@ class QueueApiTest {
         return new Receipt(new PartitionId(TOPIC_ID, partition), 0, 1, Receipt.hash("workers")).encode();
     }
 
-    @SuppressWarnings("NullAway") // a gateway's queue requests use neither its transports nor the coordinator
-    private QueueApi api() {
+    @SuppressWarnings("NullAway") // a gateway's queue requests do not use its transports
+    private GatewayContext context() {
         TopicImage topic = TopicImage.empty("jobs", TOPIC_ID);
         for (int id = 0; id < 3; id++) {
             topic = topic.withPartition(
@@ -347,20 +452,26 @@ class QueueApiTest {
                 CompletableFuture::new,
                 (revision, caller) -> new CompletableFuture<>(),
                 Authorizer.DISABLED);
+        return new GatewayContext(
+                new Endpoint("localhost", 1),
+                () -> image,
+                () -> false,
+                () -> false,
+                () -> unreachable,
+                topics,
+                CompletableFuture::new,
+                null,
+                List.of(loop),
+                List.of(loop),
+                budget,
+                loop,
+                () -> new UUID(0, 0));
+    }
+
+    @SuppressWarnings("NullAway") // nor the coordinator
+    private QueueApi api() {
         return new QueueApi(
-                new GatewayContext(
-                        new Endpoint("localhost", 1),
-                        () -> image,
-                        () -> false,
-                        () -> false,
-                        topics,
-                        CompletableFuture::new,
-                        null,
-                        List.of(loop),
-                        List.of(loop),
-                        budget,
-                        loop,
-                        () -> new UUID(0, 0)),
+                context,
                 new Router<>(
                         null,
                         null,
