@@ -179,6 +179,7 @@ final class BrokerServices {
                 () -> cutOff.isCutOff() || isolation.isControllerLost(),
                 cutOff::isCutOff,
                 () -> engine.fetcher().unreachableBrokers(2 * isolation.sessionNanos()),
+                name -> isolation.isIsolatedLeader(base.applied.image(), name.topic(), name.partition()),
                 topics,
                 ids,
                 new GrpcTransports(

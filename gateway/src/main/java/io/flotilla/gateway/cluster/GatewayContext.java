@@ -4,6 +4,7 @@ import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.request.api.data.ProducerIdSource;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -17,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -27,8 +29,9 @@ import java.util.random.RandomGenerator;
  * @param controllerLost whether the controller has been silent for longer than its failover takes, so that the image
  *     may be stale
  * @param cutOff whether all other nodes are silent, which is known sooner and implies {@code controllerLost}
- * @param unreachable the brokers in service that have not responded to this broker's replica fetcher for longer than
+ * @param unreachable the unfenced brokers that have not responded to this broker's replica fetcher for longer than
  *     their fencing would take
+ * @param isolatedLeader whether the image names this broker as the leader, although it may have been replaced (R13)
  * @param loops each stream's state is confined to one of them
  * @param publishLoops run the partition writers; a long task there can delay a partition
  * @param uuids the only source of randomness, so that the simulator can seed it
@@ -39,6 +42,7 @@ public record GatewayContext(
         BooleanSupplier controllerLost,
         BooleanSupplier cutOff,
         Supplier<List<Integer>> unreachable,
+        Predicate<PartitionName> isolatedLeader,
         TopicResolver topics,
         ProducerIdSource producerIds,
         Transports transports,

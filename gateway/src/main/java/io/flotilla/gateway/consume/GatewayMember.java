@@ -9,6 +9,7 @@ import io.flotilla.client.internal.group.GroupTransport.Committed;
 import io.flotilla.client.internal.group.GroupTransport.Offsets;
 import io.flotilla.client.internal.group.GroupTransport.ResponseListener;
 import io.flotilla.client.internal.group.PollDeadline;
+import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.consume.Delivery.Range;
 import io.flotilla.gateway.stream.AbstractSession;
@@ -17,6 +18,7 @@ import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.v1.AssignedPartitions;
 import io.flotilla.proto.v1.ConsumeAssignment;
@@ -30,6 +32,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,12 +96,7 @@ final class GatewayMember implements RecordFeed.Listener {
                 settings.readCommitted(),
                 this);
         this.window = new AckWindow(session.sink.memory(), this::onAcked);
-        this.leaders = new LeaderCheck(
-                context,
-                context.unreachable(),
-                () -> owned.keySet().stream()
-                        .filter(partition -> !revoking.contains(partition))
-                        .map(GroupPartition::name));
+        this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);
         String memberId = context.uuids().get().toString();
         this.transactional =
                 settings.transactional() ? new TransactionalOffsets(session, settings.group(), memberId) : null;
@@ -275,9 +273,21 @@ final class GatewayMember implements RecordFeed.Listener {
     }
 
     void checkLeaders(long now) {
-        if (readFailure == null) {
-            readFailure = leaders.poll(now);
+        leaders.advance(now);
+    }
+
+    /** After the join, the session timeout detects an unreachable coordinator. */
+    private Stream<PartitionName> neededPartitions() {
+        if (hasJoined()) {
+            return owned.keySet().stream()
+                    .filter(partition -> !revoking.contains(partition))
+                    .map(GroupPartition::name);
         }
+        return session.currentTopic(InternalTopic.OFFSETS.name()).stream()
+                .map(topic -> new PartitionName(
+                        topic.name(),
+                        InternalTopic.partitionOf(
+                                settings.group(), topic.partitions().size())));
     }
 
     /** Commits and sends heartbeats; returns nanoseconds until the next timed work. */
@@ -406,7 +416,7 @@ final class GatewayMember implements RecordFeed.Listener {
     /** Why a partition cannot be read any further. */
     @Nullable
     FlotillaError readFailure() {
-        return readFailure;
+        return readFailure != null ? readFailure : leaders.error();
     }
 
     SubscribeSettings settings() {

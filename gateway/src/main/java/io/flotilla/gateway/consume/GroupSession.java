@@ -144,7 +144,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
 
     /** Enforces the join and ack timeouts. Throws a read failure once all delivered records are acked or overdue. */
     private long checkProgress(GatewayMember current, long now) {
-        if (!current.hasJoined()) {
+        if (!current.hasJoined() && current.readFailure() == null) {
             if (now >= deadlineNanos) {
                 throw GatewayMember.unavailable("the coordinator did not respond within " + Limits.TIMEOUT_MS + " ms");
             }

@@ -220,7 +220,8 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             sendStartOffsets();
         }
         if (failure == null) {
-            failure = leaders.poll(now);
+            leaders.advance(now);
+            failure = leaders.error();
         }
         if (canDeliver() && failure == null) {
             deliver(records.poll((int) Math.min(recordsLeft, Limits.RESPONSE_RECORDS_MAX), messageBytesMax));

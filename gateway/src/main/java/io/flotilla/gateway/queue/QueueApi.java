@@ -177,15 +177,17 @@ public final class QueueApi {
      *
      * @param defaultType for acknowledgements without one; unspecified undoes their deliveries
      * @param deferrable as in ReceiveStreamRequest
+     * @param giveUp checked on the loop before each retry
      */
     public CompletableFuture<AcknowledgeResponse> acknowledge(
             String group,
             List<RecordAcknowledgement> acks,
             AcknowledgeType defaultType,
             boolean deferrable,
+            BooleanSupplier giveUp,
             ControlLoop loop,
             CallContext caller) {
-        var retrier = new Retrier(context, loop, deadlineNanos(caller), code -> false);
+        var retrier = new Retrier(context, loop, deadlineNanos(caller), code -> giveUp.getAsBoolean());
         return sendAll(group, acks, defaultType, deferrable, retrier, caller);
     }
 
@@ -246,15 +248,9 @@ public final class QueueApi {
 
     private CompletableFuture<AcknowledgeResponse> send(
             String group, Batch batch, Retrier retrier, CallContext caller) {
-        // Leaves the client time to retry on another broker before the locks expire.
-        Retrier whileReachable = new Retrier(
-                context,
-                retrier.loop(),
-                retrier.deadlineNanos(),
-                retrier.giveUp().or(code -> hasUnreachableLeader(batch.partition)));
         return context.topics()
                 .resolve(batch.partition, AclOperation.READ, caller.until(retrier.deadlineNanos()))
-                .thenCompose(topic -> whileReachable.call(
+                .thenCompose(topic -> retrier.call(
                         "the partition's leader",
                         () -> router.toLeader(
                                         batch.partition,
@@ -263,15 +259,6 @@ public final class QueueApi {
                                                 .setAcknowledge(batch.records)
                                                 .build())
                                 .thenApply(ShareResponse::getAcknowledged)));
-    }
-
-    private boolean hasUnreachableLeader(PartitionId partition) {
-        return context.image()
-                .get()
-                .topics()
-                .partition(partition)
-                .filter(state -> unreachableBrokers().contains(state.leader()))
-                .isPresent();
     }
 
     /** Leaves out all but the first 100 messages, so that the response fits into a stock client's limit. */

@@ -175,7 +175,15 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             send(ReceiveStreamResponse.newBuilder()
                     .setConfirmedRequest(number)
                     .addAllResults(response.getResultsList()));
+            FlotillaError unreachable = leaders.error();
+            if (unreachable != null && response.getResultsList().stream().anyMatch(QueueSession::isRetriable)) {
+                throw unreachable.exception(); // so that the client retries on another broker before the locks expire
+            }
         }));
+    }
+
+    private static boolean isRetriable(AcknowledgeResult result) {
+        return result.hasError() && Errors.ofMessage(result.getError()).code().mayPass();
     }
 
     private CompletableFuture<AcknowledgeResponse> forward(ReceiveRequest current, ReceiveStreamRequest request) {
@@ -186,6 +194,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 acks,
                 AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT,
                 request.getDeferrable(),
+                () -> leaders.error() != null,
                 loop,
                 caller);
         long now = context.clock().nanos();
@@ -245,11 +254,10 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             readNext = null;
         }
         long wait = renew(current, now);
-        if (receiveFailure == null) {
-            receiveFailure = leaders.poll(now);
-        }
-        if (receiveFailure != null && !window.hasLocks()) {
-            throw receiveFailure.exception();
+        leaders.advance(now);
+        FlotillaError stopped = receiveFailure != null ? receiveFailure : leaders.error();
+        if (stopped != null && !window.hasLocks()) {
+            throw stopped.exception();
         } else if (!ready) {
             return wait;
         } else if (now - sentNanos >= KEEPALIVE_NANOS) {
@@ -266,6 +274,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 && !window.isLocked(lastAttempt)
                 && receiving == null
                 && receiveFailure == null
+                && leaders.error() == null
                 && unresolvedTopics == 0) {
             receiving = queues.receiveForStream(
                     current.toBuilder().setMaxRecords(room).build(), ranking, loop, caller);
@@ -384,6 +393,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                         .toList(),
                 AcknowledgeType.ACKNOWLEDGE_TYPE_UNSPECIFIED,
                 false,
+                () -> false,
                 loop,
                 CallContext.internal("receive-stream").until(deadlineNanos));
     }

@@ -4,18 +4,20 @@ import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.PartitionState;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a stream that it needs a leader which this broker cannot reach. The controller keeps a leader that the other
- * nodes reach, so the client must move to another broker. Confined to the stream's loop.
+ * Tells a stream that it needs a leader which this broker cannot reach, or cannot find without the controller. Its
+ * client must then move to another broker. Confined to the stream's loop.
  */
 public final class LeaderCheck {
-    /** Lets a client that returns to the same broker make progress on its other partitions. */
+    /** Limits how often a client that returns to the same broker must reconnect. */
     private static final long FIRST_CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -24,6 +26,7 @@ public final class LeaderCheck {
     private final Supplier<List<Integer>> unreachable;
     private final Supplier<Stream<PartitionName>> needed;
     private long dueNanos;
+    private @Nullable FlotillaError error;
 
     public LeaderCheck(
             GatewayContext context, Supplier<List<Integer>> unreachable, Supplier<Stream<PartitionName>> needed) {
@@ -33,36 +36,45 @@ public final class LeaderCheck {
         this.dueNanos = context.clock().nanos() + FIRST_CHECK_NANOS;
     }
 
-    /**
-     * Returns the error that should end the stream, if any. Needs no timer: long polls and keepalives wake a stream.
-     */
-    public @Nullable FlotillaError poll(long nowNanos) {
+    /** Checks again if that is due. Needs no timer: long polls and keepalives wake a stream. */
+    public void advance(long nowNanos) {
         if (nowNanos < dueNanos) {
-            return null;
+            return;
         }
         dueNanos = nowNanos + INTERVAL_NANOS;
         List<Integer> brokers = unreachable.get();
-        if (brokers.isEmpty()) {
-            return null;
-        }
-        return needed.get()
-                .flatMap(name -> context
-                        .image()
-                        .get()
-                        .topics()
-                        .named(name.topic())
-                        .flatMap(topic -> topic.partition(name.partition()))
-                        .filter(state -> brokers.contains(state.leader()))
-                        .map(state -> error(name, state.leader()))
-                        .stream())
-                .findFirst()
-                .orElse(null);
+        boolean stale = context.controllerLost().getAsBoolean();
+        error = brokers.isEmpty() && !stale
+                ? null
+                : needed.get()
+                        .flatMap(name -> check(name, brokers, stale).stream())
+                        .findFirst()
+                        .orElse(null);
     }
 
-    private static FlotillaError error(PartitionName partition, int leader) {
-        return FlotillaError.notApplied(
-                ErrorCode.LEADER_NOT_AVAILABLE,
-                "this broker gets no response from broker " + leader + ", the leader of " + partition
-                        + "; retry on another broker");
+    /** Why the stream should end; null again once its leaders respond or move. */
+    public @Nullable FlotillaError error() {
+        return error;
+    }
+
+    private Optional<FlotillaError> check(PartitionName name, List<Integer> brokers, boolean stale) {
+        int leader = context.image()
+                .get()
+                .topics()
+                .named(name.topic())
+                .flatMap(topic -> topic.partition(name.partition()))
+                .map(PartitionState::leader)
+                .orElse(PartitionState.NO_LEADER);
+        if (stale
+                && (leader == PartitionState.NO_LEADER
+                        || context.isolatedLeader().test(name))) {
+            return Optional.of(GatewayContext.ISOLATED);
+        } else if (brokers.contains(leader)) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.LEADER_NOT_AVAILABLE,
+                    "this broker gets no response from broker " + leader + ", the leader of " + name
+                            + "; retry on another broker"));
+        }
+        return Optional.empty();
     }
 }

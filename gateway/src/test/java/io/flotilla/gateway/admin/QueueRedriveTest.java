@@ -82,6 +82,7 @@ class QueueRedriveTest {
                 () -> false,
                 () -> false,
                 List::of,
+                name -> false,
                 new TopicResolver(
                         () -> image,
                         CompletableFuture::new,

@@ -28,6 +28,7 @@ class RetrierTest {
             null,
             null,
             null,
+            null,
             List.of(loop),
             List.of(loop),
             null,

@@ -25,6 +25,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
@@ -60,6 +61,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     private final List<StreamSession> sessions = new ArrayList<>();
     boolean controllerLost;
     List<Integer> unreachable = List.of();
+    List<Integer> isolatedPartitions = List.of();
     private int secondLeader = 1;
     private MetadataImage image = MetadataImage.EMPTY;
 
@@ -120,6 +122,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
                 () -> controllerLost,
                 () -> false,
                 () -> unreachable,
+                name -> isolatedPartitions.contains(name.partition()),
                 topics,
                 CompletableFuture::new,
                 this,
@@ -145,6 +148,11 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     void spreadLeaders() {
         secondLeader = 2;
         createTopic(TOPIC_ID);
+    }
+
+    void placeCoordinatorOn(int broker) {
+        TopicImage offsets = TopicImage.empty(InternalTopic.OFFSETS.name(), new TopicId(new UUID(3, 4)));
+        image = image.withTopics(image.topics().with(offsets.withPartition(0, ledBy(broker))));
     }
 
     void setFeatureLevel(int level) {

@@ -2,6 +2,7 @@ package io.flotilla.gateway.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.stream.ConsumeSession;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.id.TopicId;
@@ -295,17 +296,57 @@ class GroupSessionTest {
     }
 
     @Test
-    void separateOutagesOfALeaderDoNotAddUp() {
+    void aResponseToALookupEndsTheOutageOfItsLeader() {
         gateway.spreadLeaders();
         leader.partitioned = ConsumeFixture.OTHER_BROKER;
         join(subscribe);
-        for (int i = 0; i < 5; i++) {
-            gateway.pass(12_000);
-            leader.partitioned = null;
-            gateway.pass(16_000);
-            leader.partitioned = ConsumeFixture.OTHER_BROKER;
-        }
+        gateway.pass(19_000);
+        leader.partitioned = null;
+        gateway.pass(3_000);
+        leader.partitioned = ConsumeFixture.OTHER_BROKER;
+
+        gateway.pass(25_000);
+
         assertThat(sink.status).isEqualTo("open");
+    }
+
+    @Test
+    void deliveriesResumeIfTheLeaderRespondsAgainBeforeTheyAreAcknowledged() {
+        gateway.spreadLeaders();
+        gateway.unreachable = List.of(2);
+        leader.append(0, 2, 1);
+        join(subscribe);
+        gateway.pass(6_000);
+        leader.append(0, 2, 1);
+
+        gateway.unreachable = List.of();
+        gateway.pass(6_000);
+
+        assertThat(offsets()).containsExactly(0L, 1L, 2L, 3L);
+    }
+
+    @Test
+    void aBrokerWithoutTheControllerFailsTheStreamOnlyIfItMayHaveLostAPartition() {
+        gateway.controllerLost = true;
+        join(subscribe);
+        gateway.pass(2 * Limits.TIMEOUT_MS);
+        assertThat(sink.status).isEqualTo("open");
+
+        gateway.isolatedPartitions = List.of(0);
+        gateway.pass(6_000);
+
+        assertThat(sink.status).isEqualTo("LEADER_NOT_AVAILABLE: " + GatewayContext.ISOLATED.message());
+    }
+
+    @Test
+    void aMemberDoesNotWaitToJoinAtAnUnreachableCoordinator() {
+        gateway.placeCoordinatorOn(2);
+        gateway.unreachable = List.of(2);
+        send(ConsumeRequest.newBuilder().setSubscribe(subscribe));
+
+        gateway.pass(10_000);
+
+        assertThat(sink.status).contains("broker 2, the leader of __consumer_offsets-0");
     }
 
     @Test

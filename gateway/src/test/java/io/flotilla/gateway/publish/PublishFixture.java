@@ -109,6 +109,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                 () -> controllerLost,
                 () -> false,
                 List::of,
+                name -> false,
                 topics,
                 () -> controller.next(),
                 this,

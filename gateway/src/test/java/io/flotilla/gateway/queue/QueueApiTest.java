@@ -347,18 +347,51 @@ class QueueApiTest {
     }
 
     @Test
-    void acknowledgementIsNotRetriedOnceItsLeaderIsUnreachable() {
-        leaders.get(0).frozen = true;
-        unreachable = List.of(1);
-        var response = acknowledge(1);
-        loop.pass(Router.TIMEOUT_MS + 1_000);
-        assertThat(response).isNotDone();
-
+    void streamKeepsReceivingIfTheLeaderRespondsAgainDuringALongJob() {
+        leaders.get(1).records = 1;
         unreachable = List.of(0);
-        loop.pass(Router.TIMEOUT_MS);
+        var worker = new Worker();
+        loop.pass(30_000);
+        leaders.get(2).thawWith(1);
+        loop.pass(10_000);
+        assertThat(leaders.get(2).records).isEqualTo(1);
 
-        assertThat(response)
-                .isCompletedWithValueMatching(done -> done.getResults(0).hasError());
+        unreachable = List.of();
+        loop.pass(10_000);
+
+        assertThat(leaders.get(2).records).isZero();
+        assertThat(worker.status).isEqualTo("open");
+    }
+
+    @Test
+    void responseEndsALeadersOutage() {
+        leaders.get(0).frozen = true;
+        var unused = receive(20_000);
+        loop.pass(20_000);
+        unused = receive(20_000);
+        loop.pass(16_000);
+        assertThat(api.unreachableBrokers()).containsExactly(0);
+
+        leaders.get(0).thawWith(0);
+        loop.pass(1_000);
+
+        assertThat(api.unreachableBrokers()).isEmpty();
+    }
+
+    @Test
+    void streamThatCannotForwardAnAcknowledgementEndsAndReturnsItsOtherRecords() {
+        leaders.get(0).records = 1;
+        leaders.get(1).records = 1;
+        var worker = new Worker();
+        leaders.get(0).frozen = true;
+        unreachable = List.of(0);
+
+        worker.send(ReceiveStreamRequest.newBuilder()
+                .addAcknowledgements(Acknowledgement.newBuilder().setReceipt(receipt(0))));
+        loop.pass(2 * Router.TIMEOUT_MS + 1_000);
+
+        assertThat(worker.status).contains("broker 0, the leader of jobs-0");
+        assertThat(leaders.get(1).undone).isEqualTo(1);
     }
 
     /** A subscribed ReceiveStream. */
@@ -458,6 +491,7 @@ class QueueApiTest {
                 () -> false,
                 () -> false,
                 () -> unreachable,
+                name -> false,
                 topics,
                 CompletableFuture::new,
                 null,
