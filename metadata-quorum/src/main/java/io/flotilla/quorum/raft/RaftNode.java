@@ -344,7 +344,14 @@ final class RaftNode {
         if (successor.isEmpty() || membership.validateRemove(nodeId).isPresent()) {
             return membership.remove(nodeId, adminCalls.getAndIncrement());
         }
+        long term = division.getInfo().getCurrentTerm();
         QuorumChange handedOver = handOver(successor.getAsInt(), timeout);
+        if (!handedOver.succeeded() && division.getInfo().getCurrentTerm() != term) {
+            // Any winner can continue the removal. If it is this node, the retry transfers leadership again.
+            return new QuorumChange(
+                    Verdict.NOT_LEADER,
+                    "node " + successor.getAsInt() + " did not win the election to replace this node");
+        }
         return handedOver.succeeded()
                 ? new QuorumChange(
                         Verdict.NOT_LEADER,

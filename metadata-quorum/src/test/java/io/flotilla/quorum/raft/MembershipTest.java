@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.util.CodeInjectionForTesting;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -166,6 +167,32 @@ class MembershipTest {
 
             Await.until("another leads", () -> quorum.leader() != old);
             assertThat(remove(quorum.leader(), old.id())).isEqualTo(Verdict.DONE);
+        }
+    }
+
+    @Test
+    void theRemovalOfALeaderIsRetriedIfItsSuccessorLosesTheElection() throws Exception {
+        String requestVote = "RaftServerImpl.requestVote";
+        try (Quorum quorum = Quorum.of(3, directory)) {
+            Member old = quorum.leader();
+            var successor = new CompletableFuture<Object>();
+            CodeInjectionForTesting.put(requestVote, (local, candidate, args) -> {
+                successor.complete(candidate);
+                if (successor.join().equals(candidate)) {
+                    throw new IllegalStateException("the vote request was dropped");
+                }
+                return true;
+            });
+
+            assertThat(remove(old, old.id())).isEqualTo(Verdict.NOT_LEADER);
+
+            assertThat(successor).isDone();
+            CodeInjectionForTesting.remove(requestVote);
+            Awaitility.await()
+                    .atMost(Duration.ofSeconds(60))
+                    .until(() -> remove(quorum.leader(), old.id()), Set.of(Verdict.DONE, Verdict.NOT_NEEDED)::contains);
+        } finally {
+            CodeInjectionForTesting.remove(requestVote);
         }
     }
 
