@@ -86,7 +86,11 @@ record RoutineRunbooks(Deployment deployment, Operator operator) {
 
     private void topics() throws IOException, InterruptedException {
         deployment.createTopic(new NewTopic("profiles", 1, 3));
-        operator.open("operations.md#changing-configs").runAll();
+        operator.open("operations.md#changing-configs")
+                .with(
+                        "--entity-name 1",
+                        "--entity-name " + deployment.nodes().get(0).id())
+                .runAll();
         expect(operator.open("operations.md#group-configs").runAll(), "share.delivery.count.limit 10");
         operator.open("operations.md#retention").runAll();
         expect(operator.open("operations.md#deleting-records").runAll(), "100");
