@@ -17,7 +17,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.ratis.util.CodeInjectionForTesting;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -172,27 +171,18 @@ class MembershipTest {
 
     @Test
     void theRemovalOfALeaderIsRetriedIfItsSuccessorLosesTheElection() throws Exception {
-        String requestVote = "RaftServerImpl.requestVote";
         try (Quorum quorum = Quorum.of(3, directory)) {
             Member old = quorum.leader();
-            var successor = new CompletableFuture<Object>();
-            CodeInjectionForTesting.put(requestVote, (local, candidate, args) -> {
-                successor.complete(candidate);
-                if (successor.join().equals(candidate)) {
-                    throw new IllegalStateException("the vote request was dropped");
-                }
-                return true;
-            });
+            try (NetworkFaults network = new NetworkFaults()) {
+                var successor = network.dropVoteRequestsOfNextCandidate();
 
-            assertThat(remove(old, old.id())).isEqualTo(Verdict.NOT_LEADER);
+                assertThat(remove(old, old.id())).isEqualTo(Verdict.NOT_LEADER);
 
-            assertThat(successor).isDone();
-            CodeInjectionForTesting.remove(requestVote);
+                assertThat(successor).isDone();
+            }
             Awaitility.await()
                     .atMost(Duration.ofSeconds(60))
                     .until(() -> remove(quorum.leader(), old.id()), Set.of(Verdict.DONE, Verdict.NOT_NEEDED)::contains);
-        } finally {
-            CodeInjectionForTesting.remove(requestVote);
         }
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -13,6 +14,8 @@ final class NetworkFaults implements AutoCloseable {
     private static final List<String> CALLS = List.of("RaftServerImpl.appendEntries", "RaftServerImpl.requestVote");
 
     private final Set<String> isolated = ConcurrentHashMap.newKeySet();
+    private final CompletableFuture<String> losingCandidate = new CompletableFuture<>();
+    private volatile boolean dropsVoteRequests;
     private volatile boolean everywhere;
     private volatile String newVoter = "";
     private final AtomicInteger appendsToNewVoter = new AtomicInteger();
@@ -22,6 +25,12 @@ final class NetworkFaults implements AutoCloseable {
             CodeInjectionForTesting.put(call, (local, remote, args) -> {
                 if (everywhere || isolated.contains("" + local) != isolated.contains("" + remote)) {
                     throw new IllegalStateException("cut between " + local + " and " + remote);
+                }
+                if (dropsVoteRequests && call.endsWith("requestVote")) {
+                    losingCandidate.complete("" + remote);
+                    if (losingCandidate.join().equals("" + remote)) {
+                        throw new IllegalStateException("dropped the vote request of " + remote);
+                    }
                 }
                 if (newVoter.equals("" + local) && args[args.length - 1] instanceof AppendEntriesRequestProto append) {
                     if (append.getEntriesList().stream()
@@ -33,6 +42,12 @@ final class NetworkFaults implements AutoCloseable {
                 return false;
             });
         }
+    }
+
+    /** Returns the id of that candidate, once there is one. */
+    CompletableFuture<String> dropVoteRequestsOfNextCandidate() {
+        dropsVoteRequests = true;
+        return losingCandidate;
     }
 
     void isolate(int id) {
