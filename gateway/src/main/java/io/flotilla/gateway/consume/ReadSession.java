@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A Read stream: finds the start offsets, reports them, and then delivers records. Confined to the loop. */
@@ -65,8 +66,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             ReadRequest request) {
         super(context, memory, loop, caller, sink);
         this.request = request;
-        this.leaders = new LeaderCheck(
-                context, context.unreachable(), () -> unfinished.stream().map(partition -> partition.name));
+        this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);
     }
 
     void start(@Nullable Map<Integer, Long> ends) {
@@ -236,6 +236,13 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             return NEVER;
         }
         return records.advance(now, !canDeliver());
+    }
+
+    /** An isolated leader may be the last running broker, and starts no new Read, so it first delivers its backlog. */
+    private Stream<PartitionName> neededPartitions() {
+        return Objects.requireNonNull(feed).backlogged().anyMatch(context.isolatedLeader())
+                ? Stream.empty()
+                : unfinished.stream().map(partition -> partition.name);
     }
 
     private boolean canDeliver() {

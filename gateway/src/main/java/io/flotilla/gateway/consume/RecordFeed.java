@@ -25,6 +25,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,9 @@ final class RecordFeed {
         final PartitionPosition partition;
         final long generation;
         int bufferedResponses;
+
+        /** The readable end of the log in the last response with records. */
+        long readableEnd = Long.MIN_VALUE;
 
         /**
          * A reset or failure arrived behind buffered records. Fetching restarts once they are delivered, and hits it
@@ -143,6 +147,13 @@ final class RecordFeed {
     @Nullable
     FlotillaError corruptOnlyCopy() {
         return buffered.isEmpty() ? transport.corruptOnlyCopy() : null;
+    }
+
+    /** The partitions that are known to have undelivered records. */
+    Stream<PartitionName> backlogged() {
+        return assigned.values().stream()
+                .filter(state -> state.partition.offset < state.readableEnd)
+                .map(state -> state.partition.name);
     }
 
     /** Starts fetching at the partition's position, or by the reset policy if that is unknown. */
@@ -256,6 +267,7 @@ final class RecordFeed {
                 unused = null;
                 bufferedBytes += region.sizeBytes();
                 state.bufferedResponses++;
+                state.readableEnd = region.endOffset();
                 fetcher.pause(partition.name, state.bufferedResponses >= BUFFERED_RESPONSES_MAX);
             } else if (state.bufferedResponses > 0) {
                 state.suspended = true;

@@ -246,6 +246,23 @@ class ReadSessionTest {
     }
 
     @Test
+    void anIsolatedLeaderDeliversItsBacklogBeforeTheReadFails() {
+        for (int i = 0; i < 10; i++) {
+            leader.append(0, 1, 100_000);
+        }
+        var sink = gateway.read(ReadRequest.newBuilder(), 2);
+        gateway.controllerLost = true;
+        gateway.isolatedPartitions = List.of(0, 1);
+        gateway.pass(40_000);
+
+        gateway.resume(sink);
+        gateway.pass(6_000);
+
+        assertThat(offsets(sink)).hasSize(10);
+        assertThat(sink.status).startsWith("LEADER_NOT_AVAILABLE");
+    }
+
+    @Test
     void readDeliversItsBufferedRecordsAndThenFailsIfNoReplicaIsIntact() {
         leader.append(0, 2, 10);
         var sink = gateway.read(ReadRequest.newBuilder().setPartition(0), 1);
