@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 final class Node implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-    /** Threads for status pages. A slow client can occupy one for several seconds. */
+    /** Threads for metrics, and as many for health checks. A slow client can occupy one for several seconds. */
     private static final int HTTP_THREADS_MAX = 8;
 
     private final NodeConfig config;
@@ -187,6 +187,7 @@ final class Node implements AutoCloseable {
                 threads.onDemand("http-api", config.threads().httpApi()),
                 clock);
         Executor pageThreads = threads.onDemand("http", HTTP_THREADS_MAX);
+        Executor healthThreads = threads.onDemand("http-health", HTTP_THREADS_MAX);
         var stopCheck = new StopCheck(config, clock, security::openChannel, () -> Optional.ofNullable(broker));
         var catchUpCheck = new CatchUpCheck(
                 config,
@@ -203,6 +204,7 @@ final class Node implements AutoCloseable {
                         () -> new Router(
                                 pages.all(stopCheck, catchUpCheck),
                                 pageThreads,
+                                healthThreads,
                                 Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
                                         .toList()),
                         new HttpSecurity(security::secureHttp, security.http()),

@@ -32,7 +32,7 @@ final class StopCheck {
     private static final long CALL_TIMEOUT_MS = 1_000;
     private static final long CHECK_TIMEOUT_MS = 3_000;
 
-    /** A check blocks a page thread, and the other pages need some. */
+    /** A check blocks a health thread, and the other health checks need some. */
     private static final int CONCURRENT_CHECKS_MAX = 3;
 
     private final NodeConfig config;

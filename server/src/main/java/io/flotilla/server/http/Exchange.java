@@ -38,6 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -423,10 +424,21 @@ public final class Exchange {
         }
     }
 
-    /** Limits the total time of the response instead of the time without progress. Event loop only. */
-    void setPageDeadline() {
+    /**
+     * Limits the total time of the response instead of the time without progress. Event loop only.
+     *
+     * @param respondWithError called with the limit in milliseconds if no response has begun by then
+     */
+    void setPageDeadline(LongConsumer respondWithError) {
         fixedDeadline = true;
-        connection.setTimeout(connection.limits.pageMs(), connection::close);
+        connection.setTimeout(connection.limits.pageMs(), () -> {
+            if (responded.get()) {
+                connection.close();
+            } else {
+                connection.setTimeout(connection.limits.headersMs(), connection::close);
+                respondWithError.accept(connection.limits.pageMs());
+            }
+        });
     }
 
     /** Runs the action once the response is written or the connection has closed; immediately if that has happened. */

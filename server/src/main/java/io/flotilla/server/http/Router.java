@@ -20,13 +20,16 @@ import org.slf4j.LoggerFactory;
 public final class Router {
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
-    private static final String PUBLIC_PATHS = "/health/";
+    private static final String HEALTH_PATHS = "/health/";
 
     private final List<Route> routes;
 
-    /** @param pageThreads each is held until its page is sent, which bounds the memory that pages take */
-    public Router(List<Page> pages, Executor pageThreads, List<Route> api) {
-        this.routes = Stream.concat(pages.stream().map(page -> route(page, pageThreads)), api.stream())
+    /**
+     * @param pageThreads each is held until its page is sent, which bounds the memory that pages take
+     * @param healthThreads the same for health checks, so that slow scrapes cannot fail a liveness probe
+     */
+    public Router(List<Page> pages, Executor pageThreads, Executor healthThreads, List<Route> api) {
+        this.routes = Stream.concat(pages.stream().map(page -> route(page, pageThreads, healthThreads)), api.stream())
                 .toList();
     }
 
@@ -34,22 +37,26 @@ public final class Router {
         return routes;
     }
 
-    private static Route route(Page page, Executor threads) {
+    private static Route route(Page page, Executor pageThreads, Executor healthThreads) {
         return new Route("GET", page.path(), List.of(), (exchange, target, resource) -> {
-            if (page.path().startsWith(PUBLIC_PATHS)) {
-                serve(page, exchange, threads);
+            if (page.path().startsWith(HEALTH_PATHS)) {
+                serve(page, exchange, healthThreads);
                 return;
             }
             exchange.authenticate(
                     caller -> { // metrics name topics and groups
                         exchange.security().authorizer().require(caller, AclOperation.DESCRIBE, Resource.CLUSTER);
-                        serve(page, exchange, threads);
+                        serve(page, exchange, pageThreads);
                     });
         });
     }
 
     private static void serve(Page page, Exchange exchange, Executor threads) {
-        exchange.setPageDeadline();
+        exchange.setPageDeadline(ms -> respondWithText(
+                exchange,
+                503,
+                page.path() + " was not rendered within " + ms
+                        + " ms: the node is overloaded, or other clients read this page too slowly; retry"));
         exchange.runOn(threads, () -> {
             render(page, exchange);
             exchange.awaitFinished();

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
@@ -41,6 +42,7 @@ class HttpConnectionTest {
 
     private final MemoryBudget budget = new MemoryBudget(64 << 20, 0, new SystemClock());
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
+    private final ExecutorService healthThread = Executors.newSingleThreadExecutor();
     private final BlockingQueue<Exchange> streams = new LinkedBlockingQueue<>();
     private final Semaphore drained = new Semaphore(0);
     private final List<Socket> sockets = new ArrayList<>();
@@ -65,8 +67,9 @@ class HttpConnectionTest {
         });
         List<Page> pages = List.of(
                 new Page("/page", () -> new Page.Response(200, "text/plain", "fine")),
+                new Page("/health/live", () -> new Page.Response(200, "text/plain", "alive")),
                 new Page("/large", () -> new Page.Response(200, "text/plain", "x".repeat(LARGE))));
-        Router router = new Router(pages, thread, Lists.asList(echo, stream, extraRoutes));
+        Router router = new Router(pages, thread, healthThread, Lists.asList(echo, stream, extraRoutes));
         listener = HttpListener.open(
                 new Endpoint("127.0.0.1", port),
                 () -> router,
@@ -89,6 +92,7 @@ class HttpConnectionTest {
         } finally {
             listener.close();
             thread.shutdownNow();
+            healthThread.shutdownNow();
         }
     }
 
@@ -248,11 +252,31 @@ class HttpConnectionTest {
     }
 
     @Test
+    void healthChecksAreServedWhileSlowClientsHoldEveryPageThread() throws Exception {
+        open(LONG_TIMEOUTS);
+        assertThat(send("GET /large HTTP/1.1\r\n\r\n").getInputStream().read()).isEqualTo('H');
+
+        assertThat(response(send("GET /health/live HTTP/1.1\r\n" + CLOSE))).endsWith("alive");
+    }
+
+    @Test
+    void aPageThatIsNotRenderedInTimeGetsAnErrorResponse() throws Exception {
+        open(new HttpLimits(2, 600_000, 100, 600_000));
+        var unused = thread.submit(streams::take); // blocks the only page thread
+
+        assertThat(response(send("GET /page HTTP/1.1\r\n" + CLOSE)))
+                .startsWith("HTTP/1.1 503")
+                .contains("/page was not rendered within 100 ms");
+    }
+
+    @Test
     void aQueuedRequestIsGarbageCollectedOnceItsConnectionCloses() throws Exception {
         BlockingQueue<Runnable> waiting = new LinkedBlockingQueue<>();
         BlockingQueue<WeakReference<Exchange>> requests = new LinkedBlockingQueue<>();
         Page page = new Page("/busy", () -> new Page.Response(200, "text/plain", "fine"));
-        Route busy = new Router(List.of(page), waiting::add, List.of()).routes().get(0);
+        Route busy = new Router(List.of(page), waiting::add, healthThread, List.of())
+                .routes()
+                .get(0);
         open(LONG_TIMEOUTS, new Route("GET", "/busy", List.of(), (exchange, target, resource) -> {
             busy.handler().handle(exchange, target, resource);
             requests.add(new WeakReference<>(exchange));

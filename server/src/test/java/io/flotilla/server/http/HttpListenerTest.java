@@ -71,7 +71,7 @@ class HttpListenerTest {
     private void open(String host) {
         listener = HttpListener.open(
                 new Endpoint(host, port),
-                () -> new Router(PAGES, serving, List.of()),
+                () -> new Router(PAGES, serving, serving, List.of()),
                 HttpSecurity.none(new SystemClock()),
                 LIMITS,
                 new SystemClock(),

@@ -35,7 +35,7 @@ class ApiAvailabilityTest {
         Clock clock = new SystemClock();
         ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
         List<Route> routes = new HttpApi(new HttpApiConfig(enabled, Set.of(), 2), true, thread, clock).routes();
-        Router router = new Router(List.of(), thread, routes);
+        Router router = new Router(List.of(), thread, thread, routes);
         HttpListener listener = HttpListener.open(
                 endpoint, () -> router, HttpSecurity.none(new SystemClock()), HttpLimits.of(2), clock, thread);
         try (listener) {
