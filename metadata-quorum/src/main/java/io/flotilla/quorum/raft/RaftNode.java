@@ -277,6 +277,7 @@ final class RaftNode {
                 adminCalls.getAndIncrement(),
                 Peers.id(toNode),
                 timeout.toMillis());
+        long term = division.getInfo().getCurrentTerm();
         String error;
         try {
             RaftClientReply reply = server.transferLeadershipAsync(request).join();
@@ -288,6 +289,11 @@ final class RaftNode {
             error = String.valueOf(e.getMessage());
         }
         LOG.info("Leadership transfer to node {} failed: {}", toNode, error);
+        if (division.getInfo().getCurrentTerm() != term) {
+            return new QuorumChange(
+                    Verdict.FAILED,
+                    "node " + toNode + " has not won the election, and another node may now be the leader; try again");
+        }
         return new QuorumChange(
                 Verdict.FAILED,
                 "node " + toNode + " did not become the leader within " + timeout.toMillis()

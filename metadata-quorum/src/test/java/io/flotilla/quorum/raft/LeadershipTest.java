@@ -45,6 +45,23 @@ class LeadershipTest {
     }
 
     @Test
+    void aTransferWhoseTargetLosesTheElectionDoesNotClaimThatTheLeaderRemains() throws Exception {
+        try (Quorum quorum = Quorum.of(3, directory);
+                NetworkFaults network = new NetworkFaults()) {
+            Member old = quorum.leader();
+            Member next = quorum.followers().get(0);
+            var candidate = network.dropVoteRequestsOfNextCandidate();
+
+            var change =
+                    old.raft().transferLeadership(next.id(), Quorum.TIMEOUT).join();
+
+            assertThat(candidate).isDone();
+            assertThat(change.succeeded()).isFalse();
+            assertThat(change.detail()).contains("another node may now be the leader");
+        }
+    }
+
+    @Test
     void isolatedLeaderStepsDownAndAcknowledgesNoWrites() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
                 NetworkFaults network = new NetworkFaults()) {
