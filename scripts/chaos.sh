@@ -8,9 +8,9 @@
 #        chaos.sh clean
 #
 #   list           list the scenarios
-#   run NAME...    build the image if needed, run the scenarios in order, and print for each: acknowledgements, records with
-#                  unknown outcome, the longest gap between acknowledgements, recovery, leader changes, verdict; the name
-#                  "all" runs every scenario
+#   run NAME...    build the jars and the image if needed, run the scenarios in order, and print for each: acknowledgements,
+#                  records with unknown outcome, the longest gap between acknowledgements, recovery, leader changes, verdict;
+#                  the name "all" runs every scenario
 #     --seed S     seed for fault targets, pauses and load (default: different on each run)
 #     --minutes M  duration of fault injection (default 2; 0.1 usually injects one fault)
 #     --acks 1     produce with acks=1, which can lose or duplicate records; power-loss-replicated shows a loss reliably
@@ -45,7 +45,7 @@ case "${1:-}" in
   run)
     shift
     require_java
-    require_build
+    "$FLOTILLA_SCRIPTS/build.sh"
     if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
       (ensure_debian_packages curl e2fsprogs iptables kcat libfaketime openssl python3 xfsprogs) || say "network, disk and clock faults may be unavailable"
     fi
