@@ -39,6 +39,9 @@ class ListenerLimitsTest {
     private static final int SILENT_MAX = 256;
     private static final int READ_TIMEOUT_MS = 30_000;
 
+    /** A vote request with only serverRequest.replyId = "1". A voter drops requests that are not addressed to it. */
+    private static final byte[] VOTE_REQUEST = {0x0a, 3, 0x12, 1, '1'};
+
     private final List<Socket> sockets = new ArrayList<>();
 
     @AfterEach
@@ -66,14 +69,15 @@ class ListenerLimitsTest {
         int port = listener.equals("Raft")
                 ? NODE.layout().raftPort(1)
                 : NODE.layout().internalPort(1);
+        Empty request = listener.equals("Raft") ? Empty.parseFrom(VOTE_REQUEST) : Empty.getDefaultInstance();
         ManagedChannel early = channel(port);
         ManagedChannel late = channel(port);
         try {
-            assertServed(early, method);
+            assertServed(early, method, request);
             for (int i = 0; i < 2 * SILENT_MAX; i++) {
                 connect(port);
             }
-            assertServed(late, method);
+            assertServed(late, method, request);
             Await.until(
                     "the limit is logged",
                     Duration.ofSeconds(5),
@@ -96,8 +100,8 @@ class ListenerLimitsTest {
                 .build();
     }
 
-    /** Sends an empty request, which the service may reject. */
-    private static void assertServed(ManagedChannel channel, String method) {
+    /** Sends an incomplete request, which the service may reject. */
+    private static void assertServed(ManagedChannel channel, String method, Empty request) {
         var empty = ProtoUtils.marshaller(Empty.getDefaultInstance());
         var descriptor = MethodDescriptor.newBuilder(empty, empty)
                 .setType(MethodDescriptor.MethodType.UNARY)
@@ -105,10 +109,7 @@ class ListenerLimitsTest {
                 .build();
         try {
             ClientCalls.blockingUnaryCall(
-                    channel,
-                    descriptor,
-                    CallOptions.DEFAULT.withDeadlineAfter(Duration.ofSeconds(30)),
-                    Empty.getDefaultInstance());
+                    channel, descriptor, CallOptions.DEFAULT.withDeadlineAfter(Duration.ofSeconds(30)), request);
         } catch (StatusRuntimeException e) {
             assertThat(e.getStatus().getCode())
                     .isNotIn(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.UNIMPLEMENTED);

@@ -131,7 +131,8 @@ class HttpApiTest {
         post(413, 2, "/v1/topics", " ".repeat(600_000));
 
         assertThat(get(2, "/v1/topics/managed/configs").get("configs"))
-                .contains(json("{'key':'retention.ms','value':'60000','source':'DYNAMIC_TOPIC','read_only':false}"));
+                .contains(json("{'key':'retention.ms','value':'60000','source':'DYNAMIC_TOPIC',"
+                        + "'read_only':false,'synonyms':[]}"));
         assertThat(get(2, "/v1/topics/managed/explanation?partition=1").get("findings"))
                 .isNotEmpty();
         call(404, to(2, "/v1/topics/managed/explanation?partition=2"));
