@@ -417,8 +417,10 @@ class KafkaWireTest {
                         Errors.INVALID_TOPIC_EXCEPTION);
     }
 
+    /** The third is one byte too long for Metadata, and the fourth is too long even for Produce. */
     @ParameterizedTest
-    @ValueSource(strings = {"00000000", "ffffffff", "01010001", "160301020001", "00000008270f000000000001"})
+    @ValueSource(
+            strings = {"00000000", "ffffffff", "010100010003", "06400001", "160301020001", "00000008270f000000000001"})
     void anInvalidLengthOrApiClosesTheConnectionAtOnce(String hex) throws IOException {
         kafka.write(HexFormat.of().parseHex(hex));
 
