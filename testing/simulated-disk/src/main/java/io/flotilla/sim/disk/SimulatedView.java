@@ -30,8 +30,9 @@ public final class SimulatedView {
         if (!(find(directory) instanceof SimulatedDirectory found)) {
             return List.of();
         }
-        List<File> files = new ArrayList<>();
-        for (SimulatedDirectory.Named named : found.files(stored)) {
+        List<SimulatedDirectory.Named> listing = found.files(stored);
+        List<File> files = new ArrayList<>(listing.size());
+        for (SimulatedDirectory.Named named : listing) {
             SimulatedFile file = named.file();
             int size = stored ? file.storedSize() : file.size();
             files.add(new File(named.name(), file.rewrites(), size, file.mayGrowBack()));

@@ -112,15 +112,20 @@ final class DiskLogs {
         return log;
     }
 
+    /** Runs after every write to the folder, so it parses as few names as it can. */
     private List<SimulatedView.File> segments(SimulatedView view, String folder, boolean certain) {
-        List<SimulatedView.File> segments = new ArrayList<>();
+        List<SimulatedView.File> files = view.files(folder);
+        List<SimulatedView.File> segments = new ArrayList<>(files.size());
+        JournaledBytes.Patch patch = patchOf(folder);
         long mergedEnd = -1;
-        for (SimulatedView.File file : view.files(folder)) {
-            mergedEnd = Math.max(mergedEnd, mergedEnd(view, folder, file.name()));
-            if (file.name().endsWith(SEGMENT) && baseOf(file) >= mergedEnd) {
-                JournaledBytes.Patch patch = patchOf(folder, file);
-                int size = patch == null ? file.size() : Math.max(file.size(), patch.end());
-                segments.add(new SimulatedView.File(file.name(), file.rewrites(), size, file.mayGrowBack()));
+        for (SimulatedView.File file : files) {
+            if (!file.name().endsWith(SEGMENT)) {
+                mergedEnd = Math.max(mergedEnd, mergedEnd(view, folder, file.name()));
+            } else if (mergedEnd < 0 || baseOf(file) >= mergedEnd) {
+                segments.add(
+                        patch != null && patch.end() > file.size() && applies(patch, file)
+                                ? new SimulatedView.File(file.name(), file.rewrites(), patch.end(), file.mayGrowBack())
+                                : file);
                 if (certain && file.mayGrowBack()) {
                     break; // later segments need not follow the bytes that a power loss may restore
                 }
@@ -199,8 +204,8 @@ final class DiskLogs {
     private byte[] content(SimulatedView view, String folder, SimulatedView.File segment, int from) {
         String path = folder + "/" + segment.name();
         byte[] content = from < view.size(path) ? view.content(path, from) : new byte[0];
-        JournaledBytes.Patch patch = patchOf(folder, segment);
-        if (patch == null) {
+        JournaledBytes.Patch patch = patchOf(folder);
+        if (patch == null || !applies(patch, segment)) {
             return content;
         }
         byte[] patched = patch.applyTo(content, from);
@@ -217,9 +222,12 @@ final class DiskLogs {
         bitFlips.computeIfAbsent(path, unused -> new ArrayList<>()).add(position);
     }
 
-    private JournaledBytes.@Nullable Patch patchOf(String folder, SimulatedView.File segment) {
-        JournaledBytes.Patch patch = journal.of(Objects.requireNonNull(parse(folder)));
-        return patch != null && patch.segment() == baseOf(segment) && patch.position() <= segment.size() ? patch : null;
+    private JournaledBytes.@Nullable Patch patchOf(String folder) {
+        return journal.of(Objects.requireNonNull(parse(folder)));
+    }
+
+    private static boolean applies(JournaledBytes.Patch patch, SimulatedView.File segment) {
+        return patch.position() <= segment.size() && patch.segment() == baseOf(segment);
     }
 
     /**
