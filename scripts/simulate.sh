@@ -3,7 +3,7 @@
 # replication invariants are checked after every event; at the end all faults are healed and the cluster must converge.
 #
 # Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--upgrades]
-#                    [--transactions | --queues | --kv | --jobs | --remote] [--mutant NAME]
+#                    [--transactions | --queues | --kv | --jobs | --remote | --features N] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
 #   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
@@ -17,6 +17,7 @@
 #   --kv         the same for the key-value store, from 2000000
 #   --jobs       the same for a queue with retention, purges and redrives, from 3000000
 #   --remote     the same for tiered topics and checkpoints, from 5000000
+#   --features N  then also run N seeds each of --queues, --jobs, --kv and --remote
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved
 #

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,6 +28,17 @@ import picocli.CommandLine.Spec;
 public final class SimulateCommand implements Callable<Integer> {
     private static final int TWICE_ONE_IN = 100;
     private static final long NANOS_PER_MINUTE = 60_000_000_000L;
+
+    /** @param seed maps a plain seed to the one that has the feature's workload */
+    private record Feature(String option, LongUnaryOperator seed) {}
+
+    private static final List<Feature> FEATURES = List.of(
+            new Feature("--queues", Workload::withQueues),
+            new Feature("--jobs", Workload::withJobs),
+            new Feature("--kv", Workload::withKv),
+            new Feature("--remote", Workload::withRemote));
+
+    private final Clock clock = new SystemClock();
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -74,27 +86,54 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--remote", description = "run the seeds with remote storage, which are those from 5000000")
     private boolean remote;
 
+    @Option(
+            names = "--features",
+            paramLabel = "N",
+            description = "then also run N seeds each of --queues, --jobs, --kv and --remote")
+    private int featureSeeds;
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
         if (seeds < 1) {
             throw new ParameterException(spec.commandLine(), "--seeds " + seeds + ": must be at least 1");
         }
+        if (featureSeeds < 0) {
+            throw new ParameterException(spec.commandLine(), "--features " + featureSeeds + ": must be at least 0");
+        }
+        if (featureSeeds > 0 && (queues || kv || jobs || remote || transactions || trace)) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--features excludes --queues, --jobs, --kv, --remote, --transactions and --trace");
+        }
         from = queues ? Workload.withQueues(from) : kv ? Workload.withKv(from) : jobs ? Workload.withJobs(from) : from;
         from = remote ? Workload.withRemote(from) : from;
         if (trace) {
             return traced(out);
         }
+        LongSupplier timeLeft = limit();
+        boolean held = run(alone ? List.of() : Corpus.known(corpus), from, seeds, timeLeft);
+        // In this JVM, because warming up another costs as much as the few seeds that it would run.
+        for (Feature feature : featureSeeds > 0 ? FEATURES : List.<Feature>of()) {
+            out.printf("%n%s%n", feature.option());
+            held &= run(List.of(), feature.seed().applyAsLong(from), featureSeeds, timeLeft);
+        }
+        return held ? 0 : 1;
+    }
+
+    /** Runs the known seeds and then {@code count} non-vacuous ones, prints their report, and returns its verdict. */
+    private boolean run(List<Long> known, long first, int count, LongSupplier timeLeft)
+            throws IOException, InterruptedException {
+        PrintWriter out = spec.commandLine().getOut();
         Seeds queue = new Seeds(
-                alone ? List.of() : Corpus.known(corpus),
-                from,
-                seeds,
+                known,
+                first,
+                count,
                 seed -> (!transactions || Workload.of(seed).transactional())
                         && (!upgrades || UpgradePlan.isUpgraded(seed)));
         int workers = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
-        Clock clock = new SystemClock();
         Report report = new Report(out, clock::nanos);
-        new SeedRun(queue, workers, TWICE_ONE_IN, limit(clock::nanos)).run(report::take, report::differs);
+        new SeedRun(queue, workers, TWICE_ONE_IN, timeLeft).run(report::take, report::differs);
         report.print(workers);
         for (Outcome failed : report.failed()) {
             Corpus.add(corpus, failed);
@@ -103,12 +142,12 @@ public final class SimulateCommand implements Callable<Integer> {
             out.println("fewer than " + queue.wanted()
                     + " seeds were non-vacuous (\"telling\" in the summary): this run proves nothing");
         }
-        return report.failed().isEmpty() && report.holds() && queue.enough() ? 0 : 1;
+        return report.failed().isEmpty() && report.holds() && queue.enough();
     }
 
-    private LongSupplier limit(LongSupplier clock) {
-        long end = minutes == null ? Long.MAX_VALUE : clock.getAsLong() + (long) (minutes * NANOS_PER_MINUTE);
-        return () -> end == Long.MAX_VALUE ? Long.MAX_VALUE : end - clock.getAsLong();
+    private LongSupplier limit() {
+        long end = minutes == null ? Long.MAX_VALUE : clock.nanos() + (long) (minutes * NANOS_PER_MINUTE);
+        return () -> end == Long.MAX_VALUE ? Long.MAX_VALUE : end - clock.nanos();
     }
 
     private int traced(PrintWriter out) {
