@@ -72,7 +72,8 @@ final class MutantCompiler implements AutoCloseable {
         }
         Output output = new Output(classes);
         StringWriter diagnostics = new StringWriter();
-        List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "--release", "17");
+        // Not --release, which lists the JDK's classes again for each task.
+        List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "-source", "17", "-target", "17");
         if (!compiler.getTask(diagnostics, output, null, options, null, units).call()) {
             throw new IllegalArgumentException(name + " does not compile any more:\n" + diagnostics);
         }
