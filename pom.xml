@@ -39,11 +39,16 @@
     <flotilla.root>${maven.multiModuleProjectDirectory}</flotilla.root>
     <!-- Test JVMs are too short-lived to benefit from C2. -->
     <test.jvm.arguments>-Xmx1g -XX:TieredStopAtLevel=1</test.jvm.arguments>
+    <!-- For those that run long enough: C2 compiles only the hottest methods, as "patience 20" of scripts/lib.sh has it. -->
+    <test.jvm.c2>-XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=12000 -XX:Tier4CompileThreshold=300000 <!--
+      -->-XX:Tier4BackEdgeThreshold=800000 -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0</test.jvm.c2>
     <!-- The JVMs that run a module's test classes. Modules with many tests use two. -->
     <test.forks>1</test.forks>
     <!-- For each test and lifecycle method without a @Timeout. Long runs raise it: -Dtest.timeout=12h. -->
     <test.timeout>10m</test.timeout>
     <test.excluded.tags>process,chaos</test.excluded.tags>
+    <!-- When the tests that start the distribution run. scripts/test.sh has packaged it before, and sets "test". -->
+    <test.distribution.phase>integration-test</test.distribution.phase>
     <!-- Only the modules whose types applications use have Javadoc. -->
     <skipJavadoc>true</skipJavadoc>
 

@@ -15,7 +15,7 @@
     <!-- The scenarios need a container engine and take minutes; scripts/test.sh enables them. -->
     <skipChaosTests>true</skipChaosTests>
     <!-- The load generators run long enough to benefit from the C2 compiler. -->
-    <test.jvm.arguments>-Xmx1g</test.jvm.arguments>
+    <test.jvm.arguments>-Xmx1g ${test.jvm.c2}</test.jvm.arguments>
     <chaos.lib>${project.build.directory}/flotilla/lib</chaos.lib>
   </properties>
 
@@ -68,7 +68,7 @@
           <execution>
             <!-- Container tests run last, on an image of the same distribution. -->
             <id>chaos-tests</id>
-            <phase>integration-test</phase>
+            <phase>${test.distribution.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>chaos</groups>

@@ -18,7 +18,7 @@
 #   --fast           leave out the multi-process smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
-#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 each for queues, jobs and keys
+#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 each for queues, jobs, keys and tiering
 #   --mutants        also check that every known bug is caught (mutants.sh)
 #   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker, Flink and a comparison with a Kafka broker
 #   --packages       the full suite, then build the packages from the last commit and install them (check-packages.sh)
@@ -103,10 +103,9 @@ step() {
 # lane FUNCTION: runs a function of steps in a subshell, whose status is whether they held.
 lane() { ("$1" && $held); }
 
-# together FIRST SECOND: runs two lanes at once; SECOND reads what FIRST writes to descriptor 4. They form a pipeline,
-# because Ctrl-C would not stop a background job.
+# together FIRST SECOND: runs two lanes at once. They form a pipeline, because Ctrl-C would not stop a background job.
 together() {
-  { lane "$1" 4>&1 >&3 | lane "$2" >&3; } 3>&1 || held=false
+  { lane "$1" >&3 | lane "$2"; } 3>&1 || held=false
 }
 
 logged() { "$@" 2>&1 | tee -a "$log"; }
@@ -136,8 +135,6 @@ progress() {
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then
       say "${BASH_REMATCH[2]} ${BASH_REMATCH[1]}"
-      # The last module depends on all jars. See checks_of_jars.
-      if [ "${BASH_REMATCH[1]}" = flotilla-system-tests ]; then say packaged >&4; fi
     elif [[ $line =~ $story ]]; then
       say "    $line"
     elif [[ $line == '[INFO]'* || $line == '[WARNING]'* ]]; then
@@ -215,12 +212,8 @@ remove_unchecked_classes() {
   done
 }
 
-# The multi-host tests run sshd in network namespaces. They are skipped without these tools or without root.
-ensure_host_tools() {
-  if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-    (ensure_debian_packages iproute2 openssh-server) || say "the multi-host tests will be skipped"
-  fi
-}
+# runs_class NAME: whether the full suite has this long test class.
+runs_class() { [[ -z $share || $plan == */$1.java* ]]; }
 
 fetch_flink() {
   mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-flink/pom.xml \
@@ -239,34 +232,44 @@ fetch_kdc() (
 install_tools() {
   local packages=(shellcheck)
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
-    # One call, before any background job starts, because apt holds a global lock.
-    if $full; then packages+=(kcat python3-kafka strace libsasl2-modules-gssapi-mit libkadm5srv-mit12 libss2 libverto-libev1); fi
+    # One call, because each one updates the package lists and runs the triggers. The multi-host tests run sshd in network namespaces.
+    if $full; then
+      packages+=(kcat python3-kafka strace libsasl2-modules-gssapi-mit libkadm5srv-mit12 libss2 libverto-libev1 iproute2 openssh-server)
+    fi
     if $containers; then packages+=(curl debootstrap debian-archive-keyring e2fsprogs iptables libfaketime xfsprogs); fi
     (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
     if $full; then fetch_kdc || say "could not download the Kerberos KDC"; fi
   fi
-  $full || return 0
-  ensure_host_tools
-  fetch_seaweedfs || say "could not install SeaweedFS with micromamba"
-  fetch_kafka || die "could not download Kafka's jars"
-  if $kafka && [[ -z $share || $plan == */FlinkExactlyOnceTest.java* ]]; then
-    fetch_flink || die "could not download Flink's jars"
-  fi
+  ! $full || fetch_seaweedfs || say "could not install SeaweedFS with micromamba"
+}
+
+fetch_peers() {
+  fetch_kafka || return
+  if $kafka && runs_class FlinkExactlyOnceTest; then fetch_flink; fi
 }
 
 start_engine() {
-  (ensure_engine) || die "the container scenarios need a container engine; skip them with --no-containers"
-  command -v docker-compose >/dev/null || docker compose version >/dev/null 2>&1 || (ensure_debian_packages docker-compose) || return
-  # Mostly downloads, so it goes on beside the build; the scenarios wait for it.
-  scripts/build-image.sh --base-only >target/base-image.log 2>&1 &
+  (ensure_engine) || { say "the container scenarios need a container engine; skip them with --no-containers" && return 1; }
+  if runs_class ImageChaosTest; then
+    command -v docker-compose >/dev/null || docker compose version >/dev/null 2>&1 || (ensure_debian_packages docker-compose) || return
+  fi
+  logged scripts/build-image.sh --base-only
 }
 
 check_format() {
   maven -q -T 2 spotless:check || { say "run: mvn spotless:apply" && false; }
 }
 
-build_and_test() {
-  local status=0 excluded=$PWD/target/other-shares.txt options=(-Dflotilla.kafka.ecosystem="$kafka") tags='chaos,slow,process&!smoke'
+build_with_checks() {
+  remove_unchecked_classes
+  # The format has its own step, because Maven would check it last.
+  maven -T 2 -Pchecks -Dspotless.check.skip=true -DskipTests -DskipProcessTests verify || return
+  scripts/check-warnings.sh "$log" || return
+  touch "$checked"
+}
+
+run_tests() {
+  local excluded=$PWD/target/other-shares.txt options=(-Dflotilla.kafka.ecosystem="$kafka") tags='chaos,slow,process&!smoke'
   if $fast; then tags+=,process; fi
   if ! $system; then
     tags+=,system
@@ -280,42 +283,43 @@ build_and_test() {
     { say '**/*$*'; long_classes | grep -vxFf <(sed -n 's/^class //p' <<<"$plan"); } >"$excluded"
     options+=(-Dsurefire.excludesFile="$excluded")
   fi
-  # Independent modules are built and tested in parallel, three at once, so that the broker does not wait for the quorum's or the
-  # client's tests. Process and container tests run last.
-  if ! $checks; then
-    # The test phase leaves the jars alone, from which the quickstart's cluster may be running.
-    maven -T 3 "${options[@]}" test
-    return
-  fi
-  remove_unchecked_classes
-  # The format has its own step, because Maven would check it after the slowest tests.
-  maven -T 3 -Pchecks -Dspotless.check.skip=true "${options[@]}" verify || status=1
-  scripts/check-warnings.sh "$log" || return
-  touch "$checked"
-  return $status
+  if $checks; then options+=(-Dtest.distribution.phase=test); fi
+  # The test phase leaves the jars alone, from which the other lane or the quickstart's cluster may be running. Three modules
+  # run at once, so that the broker does not wait for the quorum's or the client's tests. Process and container tests run last.
+  maven -T 3 "${options[@]}" test
 }
 
-checks_of_scripts() {
+# The only lane that runs Maven while its cache may be empty: Maven 3.8 does not lock that cache.
+build_lane() {
+  step "format" check_format
+  step "build and static checks" build_with_checks
+  if $full; then step "Kafka's jars" fetch_peers; fi
+}
+
+# The only lane that runs apt, which holds a global lock.
+tools_lane() {
+  step "tools" install_tools
   step "scripts" lint_scripts
+  if $full; then step "examples" logged scripts/check-examples.sh; fi
+  if $containers; then step "container engine" start_engine; fi
   if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
 }
 
-checks_of_format() { step "format" check_format; }
+# These start nodes and have deadlines, so they run one at a time.
+tests_lane() {
+  step "tests" run_tests
+  if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
+  if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
+  if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}"; fi
+  if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
+}
 
-checks_of_maven() { step "build and tests" build_and_test; }
-
-# These only compute, so they use the CPU time that the system tests leave while they wait.
-checks_of_jars() {
-  read -r _ || held=false
+# These only compute, so they use the CPU time that the tests leave while they wait.
+idle_lane() {
   renice -n 19 -p "$BASHPID" >/dev/null
   if $checks; then step "Helm chart" logged scripts/check-chart.sh; fi
   if $compatibility; then step "compatibility with the releases" logged scripts/check-compatibility.sh; fi
-  $full || return 0
-  step "simulator" logged scripts/simulate.sh --seeds "$seeds" --from "$first_seed"
-  step "simulator: queues" logged scripts/simulate.sh --queues --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
-  step "simulator: jobs" logged scripts/simulate.sh --jobs --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
-  step "simulator: kv" logged scripts/simulate.sh --kv --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
-  step "simulator: remote" logged scripts/simulate.sh --remote --alone --seeds $(((seeds + 3) / 4)) --from "$first_seed"
+  if $full; then step "simulator" logged scripts/simulate.sh --seeds "$seeds" --features $(((seeds + 3) / 4)) --from "$first_seed"; fi
 }
 
 ensure_tools
@@ -328,15 +332,8 @@ if [ -n "$share" ]; then
   say "share $share of $SHARES: $seeds simulator seeds from $first_seed, and"
   sed -E 's#^class .*/(.*)\.java#class \1#; s/^/    /' <<<"$plan"
 fi
-if $checks; then step "tools" install_tools; else step "build" logged scripts/build.sh; fi
-if $full; then step "examples" logged scripts/check-examples.sh; fi
-if $containers; then step "container engine" start_engine; fi
-if $checks; then together checks_of_scripts checks_of_format; fi
-together checks_of_maven checks_of_jars
-if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
-if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
-if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}"; fi
-if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
+if $checks; then together build_lane tools_lane; else step "build" logged scripts/build.sh; fi
+together tests_lane idle_lane
 report_times
 report_left_out
 if $held && [ "$share" = "$(current_share)" ]; then

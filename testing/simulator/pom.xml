@@ -14,7 +14,7 @@
 
   <properties>
     <!-- Keeps the C2 compiler on: simulator tests run long enough to benefit. -->
-    <test.jvm.arguments>-Xmx1g -XX:+EnableDynamicAgentLoading -Djdk.attach.allowAttachSelf=true</test.jvm.arguments>
+    <test.jvm.arguments>-Xmx1g ${test.jvm.c2} -XX:+EnableDynamicAgentLoading -Djdk.attach.allowAttachSelf=true</test.jvm.arguments>
   </properties>
 
   <dependencies>

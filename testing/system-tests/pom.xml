@@ -48,14 +48,14 @@
           <execution>
             <!-- Process tests run after packaging, on the distribution that cli has assembled. -->
             <id>process-tests</id>
-            <phase>integration-test</phase>
+            <phase>${test.distribution.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
               <groups>process</groups>
               <excludedGroups combine.self="override"/>
               <!-- Each test starts several JVMs. This one generates their load, and needs C2. -->
               <forkCount>1</forkCount>
-              <argLine>-Xmx1g</argLine>
+              <argLine>-Xmx1g ${test.jvm.c2}</argLine>
               <skipTests>${skipProcessTests}</skipTests>
               <systemPropertyVariables><maven.repo.local>${settings.localRepository}</maven.repo.local></systemPropertyVariables>
             </configuration>
