@@ -260,15 +260,9 @@ check_format() {
   maven -q -T 2 spotless:check || { say "run: mvn spotless:apply" && false; }
 }
 
-build_with_checks() {
-  remove_unchecked_classes
-  # The format has its own step, because Maven would check it last.
-  maven -T 2 -Pchecks -Dspotless.check.skip=true -DskipTests -DskipProcessTests verify || return
-  scripts/check-warnings.sh "$log" || return
-  touch "$checked"
-}
-
-run_tests() {
+# maven_tests ARGUMENT...: runs Maven with the selection of tests. Three modules run at once, so that the broker does not wait for
+# the quorum's or the client's tests.
+maven_tests() {
   local excluded=$PWD/target/other-shares.txt options=(-Dflotilla.kafka.ecosystem="$kafka") tags='chaos,slow,process&!smoke'
   if $fast; then tags+=,process; fi
   if ! $system; then
@@ -276,42 +270,62 @@ run_tests() {
     options+=('-Dtest.system.tags=smoke,unit')
   fi
   $full || options+=(-Dtest.excluded.tags="$tags" -DskipProcessTests)
-  if $containers; then options+=(-DskipChaosTests=false -Dflotilla.chaos.minutes="$minutes"); fi
-  [ -z "$scenarios" ] || options+=(-Dflotilla.chaos.scenarios="$scenarios")
   if [ -n "$share" ]; then
     # The file replaces Surefire's default, which excludes nested classes.
     { say '**/*$*'; long_classes | grep -vxFf <(sed -n 's/^class //p' <<<"$plan"); } >"$excluded"
     options+=(-Dsurefire.excludesFile="$excluded")
   fi
-  if $checks; then options+=(-Dtest.distribution.phase=test); fi
-  # The test phase leaves the jars alone, from which the other lane or the quickstart's cluster may be running. Three modules
-  # run at once, so that the broker does not wait for the quorum's or the client's tests. Process and container tests run last.
-  maven -T 3 "${options[@]}" test
+  maven -T 3 "${options[@]}" "$@"
 }
 
-# The only lane that runs Maven while its cache may be empty: Maven 3.8 does not lock that cache.
-build_lane() {
-  step "format" check_format
-  step "build and static checks" build_with_checks
-  if $full; then step "Kafka's jars" fetch_peers; fi
+build_and_test_modules() {
+  local status=0
+  remove_unchecked_classes
+  # The format has its own step, because Maven would check it after the slowest tests.
+  maven_tests -Pchecks -Dspotless.check.skip=true -DskipSystemTests -DskipProcessTests verify || status=1
+  scripts/check-warnings.sh "$log" || return
+  touch "$checked"
+  return $status
 }
 
-# The only lane that runs apt, which holds a global lock.
+# Runs the tests that the build has not. The test phase leaves the jars alone, from which the simulator or the quickstart's cluster
+# may be running.
+run_other_tests() {
+  local options=()
+  if $checks; then options+=(-DskipTests -DskipSystemTests=false -Dtest.distribution.phase=test); fi
+  if $containers; then options+=(-DskipChaosTests=false -Dflotilla.chaos.minutes="$minutes"); fi
+  [ -z "$scenarios" ] || options+=(-Dflotilla.chaos.scenarios="$scenarios")
+  maven_tests "${options[@]}" test
+}
+
+build_lane() { step "build, static checks and module tests" build_and_test_modules; }
+
+# The build is mostly a chain of modules, which leaves a core to these. Only this lane runs apt, which holds a global lock.
 tools_lane() {
   step "tools" install_tools
   step "scripts" lint_scripts
   if $full; then step "examples" logged scripts/check-examples.sh; fi
   if $containers; then step "container engine" start_engine; fi
   if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
+  # Last, so that the build has already downloaded what both Maven processes need.
+  step "format" check_format
+  if $full; then step "Kafka's jars" fetch_peers; fi
 }
 
-# These start nodes and have deadlines, so they run one at a time.
 tests_lane() {
-  step "tests" run_tests
+  step "tests" run_other_tests
+  together scripts_lane mutants_lane
+}
+
+scripts_lane() {
   if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
   if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
-  if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}"; fi
   if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
+}
+
+# Not in idle_lane, because a mutant's test has a deadline.
+mutants_lane() {
+  if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}"; fi
 }
 
 # These only compute, so they use the CPU time that the tests leave while they wait.

@@ -13,6 +13,9 @@
   <description>Tests of the whole product: node processes, scripts, Kafka conformance, fuzzing and architecture rules.</description>
 
   <properties>
+    <skipTests>false</skipTests>
+    <!-- The tests in this module's JVM. scripts/test.sh runs them after the other modules', once their tools are installed. -->
+    <skipSystemTests>${skipTests}</skipSystemTests>
     <skipProcessTests>false</skipProcessTests>
     <!-- The tests of the test phase; scripts/test.sh narrows them to "smoke" and "unit". -->
     <test.system.tags>any()|none()</test.system.tags>
@@ -43,7 +46,10 @@
         <executions>
           <execution>
             <id>default-test</id>
-            <configuration><groups>${test.system.tags}</groups></configuration>
+            <configuration>
+              <groups>${test.system.tags}</groups>
+              <skipTests>${skipSystemTests}</skipTests>
+            </configuration>
           </execution>
           <execution>
             <!-- Process tests run after packaging, on the distribution that cli has assembled. -->
