@@ -24,5 +24,5 @@ while IFS=$'\t' read -r file line message; do
     say "${file#"$FLOTILLA_ROOT"/}:$line: $message"
     failed=$((failed + 1))
   fi
-done < <(sed -nE 's/^\[WARNING\] (.*\.java):\[([0-9]+)[-0-9,]*\] */\1\t\2\t/p' "$1" | sort -u)
+done < <(sed -nE 's/^.*\[WARNING\] (.*\.java):\[([0-9]+)[-0-9,]*\] */\1\t\2\t/p' "$1" | sort -u)
 [ "$failed" = 0 ] || die "warnings in new code: $failed; fix each, or add @SuppressWarnings and say why"

@@ -31,10 +31,22 @@ class CheckWarningsTest {
         assertThat(run.output()).contains(file + ":14: [UnusedVariable] never read");
     }
 
+    /** Other steps of scripts/test.sh write to the same log, and may leave a line unfinished. */
+    @Test
+    void warningAfterOtherOutputOnItsLineFails() throws Exception {
+        String file = "testing/system-tests/src/test/java/io/flotilla/system/tools/CheckWarningsTest.java";
+
+        assertThat(check("other output", file, 14).code()).isEqualTo(1);
+    }
+
     private Shell.Run check(String file, int line) throws Exception {
+        return check("", file, line);
+    }
+
+    private Shell.Run check(String prefix, String file, int line) throws Exception {
         String warning =
                 "[WARNING] %s:[%d,4] [UnusedVariable] never read\n".formatted(Repository.ROOT.resolve(file), line);
-        Path log = Files.writeString(folder.resolve("maven.log"), warning);
+        Path log = Files.writeString(folder.resolve("maven.log"), prefix + warning);
         return Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("check-warnings.sh") + "' '" + log + "'");
     }
 }
