@@ -47,7 +47,7 @@
     <!-- For each test and lifecycle method without a @Timeout. Long runs raise it: -Dtest.timeout=12h. -->
     <test.timeout>10m</test.timeout>
     <test.excluded.tags>process,chaos</test.excluded.tags>
-    <!-- When the tests that start the distribution run. scripts/test.sh has packaged it before, and sets "test". -->
+    <!-- The phase of the tests that start the distribution. scripts/test.sh packages it first, and so sets "test". -->
     <test.distribution.phase>integration-test</test.distribution.phase>
     <!-- Only the modules whose types applications use have Javadoc. -->
     <skipJavadoc>true</skipJavadoc>

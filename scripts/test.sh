@@ -105,7 +105,8 @@ lane() { ("$1" && $held); }
 
 # together FIRST SECOND: runs two lanes at once. They form a pipeline, because Ctrl-C would not stop a background job.
 together() {
-  { lane "$1" >&3 | lane "$2"; } 3>&1 || held=false
+  # Descriptor 3 is closed, or the container engine would inherit it and keep this script's output open after its end.
+  { lane "$1" >&3 3>&- | lane "$2" 3>&-; } 3>&1 || held=false
 }
 
 logged() { "$@" 2>&1 | tee -a "$log"; }
@@ -300,14 +301,14 @@ run_other_tests() {
 
 build_lane() { step "build, static checks and module tests" build_and_test_modules; }
 
-# The build is mostly a chain of modules, which leaves a core to these. Only this lane runs apt, which holds a global lock.
+# The build is mostly a chain of modules, which leaves a core to these. They run in turn, because apt has a global lock.
 tools_lane() {
   step "tools" install_tools
   step "scripts" lint_scripts
   if $full; then step "examples" logged scripts/check-examples.sh; fi
   if $containers; then step "container engine" start_engine; fi
   if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
-  # Last, so that the build has already downloaded what both Maven processes need.
+  # Last, so that the build has usually downloaded what both Maven processes need.
   step "format" check_format
   if $full; then step "Kafka's jars" fetch_peers; fi
 }
@@ -320,7 +321,6 @@ tests_lane() {
 scripts_lane() {
   if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
   if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
-  if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
 }
 
 # Not in idle_lane, because a mutant's test has a deadline.
@@ -348,6 +348,8 @@ if [ -n "$share" ]; then
 fi
 if $checks; then together build_lane tools_lane; else step "build" logged scripts/build.sh; fi
 together tests_lane idle_lane
+# Alone, because it replaces the jars if a source has changed meanwhile.
+if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
 report_times
 report_left_out
 if $held && [ "$share" = "$(current_share)" ]; then
