@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compiles a release from git history, for the upgrade tests. Run it after a build.
+# Compiles a release from git history, for check-compatibility.sh and the upgrade tests. Run it after a build.
 #
 # Usage: build-release.sh [--image] [COMMIT]
 #        build-release.sh --list
@@ -33,7 +33,8 @@ old=$FLOTILLA_ROOT/target/compatibility/${release:0:7}
 compile() {
   local modules
   cd "$FLOTILLA_ROOT"
-  require_release "$release"
+  git cat-file -e "$release^{commit}" 2>/dev/null ||
+    die "release ${release:0:7} is not in the git history here; use a full clone, or run: git fetch --unshallow"
   mapfile -t modules < <(git ls-tree --name-only "$release" model client metadata-quorum broker gateway kafka-protocol server cli)
   ensure_tools
   say "compiling release ${release:0:7}"
@@ -55,7 +56,7 @@ compile() {
 }
 
 require_build
-# Two tests may need the same release at once.
+# The compatibility check and an upgrade test may need the same release at once.
 mkdir -p "${old%/*}"
 exec 9>"$old.lock"
 if command -v flock >/dev/null; then flock 9; fi

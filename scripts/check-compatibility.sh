@@ -4,8 +4,8 @@
 #
 # Usage: check-compatibility.sh
 #
-# A release's APIs are compiled from git history on the first run and cached in target/compatibility. Exits with 1 and lists
-# the incompatible changes if there are any. Stored data is checked by the process test ReleasedDataTest.
+# A release is compiled from git history on the first run and cached in target/compatibility. Exits with 1 and lists the
+# incompatible changes if there are any. Stored data is checked by the process test ReleasedDataTest.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -56,36 +56,23 @@ compare_api() {
 }
 
 check_client() {
-  compare_api "$old_client" "$(printf '%s\n' "$FLOTILLA_LIB"/flotilla-{client,model}-*.jar | paste -sd: -)" \
+  compare_api "$old_client" "$(printf '%s\n' "$FLOTILLA_LIB"/flotilla-{client,model,proto}-*.jar | paste -sd: -)" \
     "$(paste -sd';' "$old/api-types")" "$libraries"
 }
 
-# compile JAR CLASS_PATH SOURCE_PATH FOLDER...: compiles only the sources in the folders, not those that they refer to.
-compile() {
+# compile_test_kit ROOT LIB JAR: the distribution holds neither the test kit nor JUnit.
+compile_test_kit() {
   rm -rf "$tools/classes"
-  find "${@:4}" -name '*.java' -print0 | xargs -0 "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC --release 17 \
-    -encoding UTF-8 -proc:none -Xlint:none -nowarn -implicit:none -d "$tools/classes" -cp "$2" -sourcepath "$3" &&
-    "$JAVA_HOME/bin/jar" -cf "$1" -C "$tools/classes" .
-}
-
-# Only the APIs: the release's stubs and server would take most of the time, and are not compared.
-compile_apis() {
-  local sources
-  require_release "$release"
-  rm -rf "$old" && mkdir -p "$old"
-  git archive "$release" pom.xml proto '*/src/main/java/*' | tar -x -C "$old"
-  maven -f "$old/proto/pom.xml" generate-sources
-  sources=$(printf '%s:' "$old"/*/src/main/java)$old/proto/target/generated-sources/protobuf
-  compile "$old_client" "$third_party" "$sources" "$old"/{client,model}/src/main/java
-  if [ -d "$old/test-kit" ]; then # the first release had none
-    compile "$old/test-kit.jar" "$third_party:$test_libraries" "$sources" "$old/test-kit/src/main/java"
-  fi
-  api_types >"$old/api-types.tmp"
-  mv "$old/api-types.tmp" "$old/api-types"
+  find "$1/test-kit/src/main/java" -name '*.java' -print0 | xargs -0 "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 \
+    --release 17 -encoding UTF-8 -proc:none -Xlint:none -nowarn -d "$tools/classes" -cp "$2/*:$test_libraries" &&
+    "$JAVA_HOME/bin/jar" -cf "$3" -C "$tools/classes" .
 }
 
 check_test_kit() {
-  [ ! -d "$old/test-kit" ] ||
+  git cat-file -e "$release:test-kit" 2>/dev/null || return 0 # the first release had none
+  git archive "$release" test-kit/src/main | tar -x -C "$old" &&
+    compile_test_kit "$old" "$old/lib" "$old/test-kit.jar" &&
+    compile_test_kit "$FLOTILLA_ROOT" "$FLOTILLA_LIB" "$tools/test-kit.jar" &&
     compare_api "$old/test-kit.jar" "$tools/test-kit.jar" io.flotilla.testkit.FlotillaCluster "$old_client:$libraries:$test_libraries"
 }
 
@@ -95,8 +82,7 @@ pom_version() { sed -n "s#.*<$1\.version>\(.*\)</.*#\1#p" pom.xml; }
 require_build
 ensure_tools
 mkdir -p "$tools"
-third_party=$(find "$FLOTILLA_LIB/" -name '*.jar' ! -name 'flotilla-*' | paste -sd: -)
-libraries=$(printf '%s:' "$FLOTILLA_LIB"/flotilla-proto-*.jar)$third_party
+libraries=$(find "$FLOTILLA_LIB/" -name '*.jar' ! -name 'flotilla-*' | paste -sd: -)
 [ -f "$buf" ] || maven -Pchecks -pl proto dependency:copy@fetch-buf
 chmod +x "$buf"
 fetch_jar com.github.siom79.japicmp japicmp "$japicmp_version"
@@ -107,17 +93,18 @@ fetch_jar org.hamcrest hamcrest "$hamcrest_version"
 fetch_jar org.opentest4j opentest4j "$opentest4j_version"
 test_libraries=$(printf '%s\n' "$tools"/{junit-jupiter-api,awaitility,hamcrest,opentest4j}-*.jar | paste -sd: -)
 
-# The distribution holds neither the test kit nor JUnit.
-compile "$tools/test-kit.jar" "$(printf '%s:' "$FLOTILLA_LIB"/*.jar)$test_libraries" '' test-kit/src/main/java
-
 releases=$("$FLOTILLA_SCRIPTS/build-release.sh" --list)
 for release in $releases; do
-  old=$tools/api-${release:0:7} old_client=$tools/api-${release:0:7}/client.jar
-  [ -f "$old/api-types" ] || compile_apis
+  old=$("$FLOTILLA_SCRIPTS/build-release.sh" "$release")
+  old_client=$old/lib/flotilla-client.jar
+  if [ ! -f "$old/api-types" ]; then
+    api_types >"$old/api-types.tmp"
+    mv "$old/api-types.tmp" "$old/api-types"
+  fi
   failed=''
   check_schema || failed='the schema'
   check_client || failed="${failed:+$failed and }the client API"
   check_test_kit || failed="${failed:+$failed and }the test kit"
-  [ -z "$failed" ] || die "$failed failed the check against release ${release:0:7}; add to an API, never rename or remove"
-  say "the schema and $(wc -l <"$old/api-types") types of the client API are compatible with release ${release:0:7}"
+  [ -z "$failed" ] || die "$failed failed the check against release ${old##*/}; add to an API, never rename or remove"
+  say "the schema and $(wc -l <"$old/api-types") types of the client API are compatible with release ${old##*/}"
 done

@@ -14,7 +14,8 @@ case "${1:-}" in
   -h | --help) usage_of "$0"; exit 0 ;;
 esac
 [ -r "${1:-}" ] || die "cannot read '${1:-}'; see --help"
-require_release "$baseline"
+git -C "$FLOTILLA_ROOT" cat-file -e "$baseline^{commit}" 2>/dev/null ||
+  die "release $baseline is not in the git history here; use a full clone, or run: git fetch --unshallow"
 
 failed=0
 while IFS=$'\t' read -r file line message; do

@@ -126,12 +126,6 @@ require_build() {
   [ -d "$FLOTILLA_LIB" ] || die "Flotilla is not built ($FLOTILLA_LIB is missing); run: scripts/build.sh"
 }
 
-# require_release COMMIT
-require_release() {
-  git -C "$FLOTILLA_ROOT" cat-file -e "$1^{commit}" 2>/dev/null ||
-    die "release ${1:0:8} is not in the git history here; use a full clone, or run: git fetch --unshallow"
-}
-
 # ensure_debian_packages PACKAGE...: installs the missing ones as root on Debian; otherwise fails and names them.
 ensure_debian_packages() {
   local missing=() package
