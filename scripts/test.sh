@@ -289,14 +289,14 @@ build_and_test_modules() {
   return $status
 }
 
-# Runs the tests that the build has not. The test phase leaves the jars alone, from which the simulator or the quickstart's cluster
-# may be running.
+# These two stop at the test phase, which leaves the jars alone: the simulator or the quickstart's cluster may be running from them.
+run_container_tests() {
+  maven_tests -pl chaos-tests -am -DskipTests -Dtest.distribution.phase=test -DskipChaosTests=false \
+    -Dflotilla.chaos.minutes="$minutes" ${scenarios:+"-Dflotilla.chaos.scenarios=$scenarios"} test
+}
+
 run_other_tests() {
-  local options=()
-  if $checks; then options+=(-DskipTests -DskipSystemTests=false -Dtest.distribution.phase=test); fi
-  if $containers; then options+=(-DskipChaosTests=false -Dflotilla.chaos.minutes="$minutes"); fi
-  [ -z "$scenarios" ] || options+=(-Dflotilla.chaos.scenarios="$scenarios")
-  maven_tests "${options[@]}" test
+  if $checks; then maven_tests -DskipTests -Dtest.distribution.phase=test -DskipSystemTests=false test; else maven_tests test; fi
 }
 
 build_lane() { step "build, static checks and module tests" build_and_test_modules; }
@@ -347,6 +347,8 @@ if [ -n "$share" ]; then
   sed -E 's#^class .*/(.*)\.java#class \1#; s/^/    /' <<<"$plan"
 fi
 if $checks; then together build_lane tools_lane; else step "build" logged scripts/build.sh; fi
+# Not beside idle_lane: a low priority does not yield to containers, which are in another cgroup.
+if $containers; then step "container tests" run_container_tests; fi
 together tests_lane idle_lane
 # Alone, because it replaces the jars if a source has changed meanwhile.
 if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
