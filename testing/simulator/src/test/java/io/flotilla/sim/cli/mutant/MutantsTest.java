@@ -1,6 +1,7 @@
 package io.flotilla.sim.cli.mutant;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.sim.run.PlannedFaults;
@@ -31,14 +32,20 @@ class MutantsTest {
             "+and more",
             " three");
 
-    /** Compiling all of them takes minutes. scripts/mutants.sh compiles those that it runs, in CI a share of them. */
     @Test
-    void everyMutantApplies() {
-        assertThat(SOURCES.all())
-                .hasSizeGreaterThanOrEqualTo(18)
-                .allSatisfy(mutant -> assertThat(SOURCES.changedFiles(mutant))
+    void everyMutantAppliesCompilesAndLoads() {
+        List<Mutant> mutants = SOURCES.all();
+        assertThat(mutants).hasSizeGreaterThanOrEqualTo(18);
+        SeedRunner runner = new SeedRunner();
+        try (MutantCompiler compiler = new MutantCompiler()) {
+            for (Mutant mutant : mutants) {
+                Map<String, byte[]> changed = compiler.compile(mutant.name(), SOURCES.changedFiles(mutant));
+                assertThat(changed).as(mutant.name()).isNotEmpty();
+                assertThatCode(() -> runner.loaderWith(changed))
                         .as(mutant.name())
-                        .isNotEmpty());
+                        .doesNotThrowAnyException();
+            }
+        }
     }
 
     @Test
