@@ -1,8 +1,6 @@
 package io.flotilla.architecture;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import java.nio.file.Path;
@@ -17,6 +15,8 @@ class ArchitectureTest {
 
     /** Packages that must contain classes, because a rule about an empty package would pass vacuously. */
     private static final List<String> EXPECTED = List.of(
+            "io.flotilla.proto.v1",
+            "io.flotilla.proto.internal.v1",
             "io.flotilla.model.id",
             "io.flotilla.model.record",
             "io.flotilla.model.image",
@@ -77,19 +77,9 @@ class ArchitectureTest {
 
     @Test
     void everyPackageWithSourcesIsScanned() {
-        assertThat(Reactor.packagesOf(classes)).containsAll(Reactor.sourcePackages());
-    }
-
-    @Test
-    void dependenciesOnGeneratedClassesAreSeen() {
-        assertThatThrownBy(() -> noClasses()
-                        .that()
-                        .resideInAPackage("io.flotilla.client")
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAPackage("io.flotilla.proto..")
-                        .check(classes))
-                .hasMessageContaining("io.flotilla.proto.v1.");
+        assertThat(Reactor.packagesOf(classes))
+                .contains("io.flotilla.proto.v1", "io.flotilla.proto.internal.v1")
+                .containsAll(Reactor.sourcePackages());
     }
 
     @Test

@@ -39,14 +39,10 @@ final class Reactor {
                 .toList();
     }
 
-    /**
-     * The main classes of every module that has Java sources. The generated stubs would nearly fill the heap; rules
-     * still see each dependency on them.
-     */
+    /** Every compiled main class of every module, the ones generated from .proto files included. */
     static JavaClasses mainClasses() {
         return new ClassFileImporter()
                 .importPaths(modules().stream()
-                        .filter(module -> Files.isDirectory(module.resolve("src/main/java")))
                         .map(module -> module.resolve("target/classes"))
                         .filter(Files::isDirectory)
                         .toList());
