@@ -7,7 +7,7 @@ import java.util.Optional;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 15);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 16);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
