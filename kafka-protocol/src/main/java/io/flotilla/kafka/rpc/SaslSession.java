@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class SaslSession {
     private final ClientSecurity security;
     private final Channel channel;
+    private final String host;
     private final Clock clock;
     private final long lifetimeMsMax;
     private String mechanism = "";
@@ -51,6 +52,7 @@ final class SaslSession {
         this.lifetimeMsMax = lifetimeMsMax;
         this.security = security;
         this.channel = channel;
+        this.host = ClientSecurity.host(channel);
     }
 
     /** True if the client has logged in or needs no login. Until then, only small requests are read. */
@@ -85,8 +87,7 @@ final class SaslSession {
             if (!mechanism.isEmpty()) {
                 throw Authenticator.failed("the SASL exchange is not complete");
             }
-            known = security.authenticator()
-                    .ofConnection(ClientSecurity.session(channel), ClientSecurity.host(channel));
+            known = security.authenticator().ofConnection(ClientSecurity.session(channel), host);
             identity = known;
         }
         if (hasExpired()) {
@@ -125,22 +126,19 @@ final class SaslSession {
             return CompletableFuture.completedFuture(response.setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
                     .setErrorMessage("SaslAuthenticate must follow a SaslHandshake"));
         }
-        return security.authenticator()
-                .attempt(ClientSecurity.host(channel), () -> evaluate(token))
-                .handle((challenge, failure) -> {
-                    if (failure == null) {
-                        Lifetime granted = identity == null ? null : lifetime;
-                        return response.setAuthBytes(challenge)
-                                .setSessionLifetimeMs(granted == null ? 0 : granted.millis());
-                    }
-                    FlotillaError error = KafkaErrors.of(failure);
-                    if (error.code().retriable() || rawTokens) {
-                        throw error.exception();
-                    }
-                    failed = true;
-                    return response.setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
-                            .setErrorMessage(error.message());
-                });
+        return security.authenticator().attempt(host, () -> evaluate(token)).handle((challenge, failure) -> {
+            if (failure == null) {
+                Lifetime granted = identity == null ? null : lifetime;
+                return response.setAuthBytes(challenge).setSessionLifetimeMs(granted == null ? 0 : granted.millis());
+            }
+            FlotillaError error = KafkaErrors.of(failure);
+            if (error.code().retriable() || rawTokens) {
+                throw error.exception();
+            }
+            failed = true;
+            return response.setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
+                    .setErrorMessage(error.message());
+        });
     }
 
     /** Drops the messages of library exceptions, because they may quote the token. */
@@ -149,7 +147,7 @@ final class SaslSession {
             return switch (mechanism) {
                 case Authenticator.PLAIN -> plain(token);
                 case Authenticator.OAUTHBEARER -> bearer(new OAuthBearerClientInitialResponse(token));
-                case Authenticator.GSSAPI -> gssapi(token);
+                case Authenticator.GSSAPI -> security.authenticator().ticketStep(host, () -> gssapi(token));
                 default -> scram(token);
             };
         } catch (SaslException | KafkaException | IllegalArgumentException | GeneralSecurityException e) {
@@ -163,11 +161,11 @@ final class SaslSession {
         if (parts.length != 3) {
             throw new IllegalArgumentException();
         }
-        return complete(security.authenticator().ofPassword(parts[1], parts[2]), parts[0]);
+        return complete(security.authenticator().ofPassword(parts[1], parts[2], host), parts[0]);
     }
 
     private byte[] bearer(OAuthBearerClientInitialResponse message) {
-        return complete(security.authenticator().ofToken(message.tokenValue()), message.authorizationId());
+        return complete(security.authenticator().ofToken(message.tokenValue(), host), message.authorizationId());
     }
 
     private byte[] complete(Identity proved, String authorizationId) {
@@ -205,7 +203,7 @@ final class SaslSession {
             scram = new ScramExchange(security.authenticator(), mechanism, token);
             return scram.challenge();
         }
-        ScramExchange.Result result = scram.finish(token);
+        ScramExchange.Result result = scram.finish(token, host);
         complete(result.identity(), scram.authorizationId());
         return result.token();
     }

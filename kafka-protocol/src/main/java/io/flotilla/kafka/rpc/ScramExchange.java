@@ -52,16 +52,13 @@ final class ScramExchange {
         return clientFirst.authorizationId();
     }
 
-    Result finish(byte[] token) throws SaslException, GeneralSecurityException {
+    Result finish(byte[] token, String host) throws SaslException, GeneralSecurityException {
         var clientFinal = new ClientFinalMessage(token);
         byte[] signature = formatter.clientSignature(credential.storedKey(), clientFirst, serverFirst, clientFinal);
-        if (!clientFinal.nonce().endsWith(serverFirst.nonce())
-                || !MessageDigest.isEqual(
-                        formatter.storedKey(signature, clientFinal.proof()), credential.storedKey())) {
-            throw Authenticator.wrongPassword();
-        }
+        boolean valid = clientFinal.nonce().endsWith(serverFirst.nonce())
+                && MessageDigest.isEqual(formatter.storedKey(signature, clientFinal.proof()), credential.storedKey());
+        Identity identity = authenticator.ofProof(user, mechanism, credential, valid, host);
         byte[] proof = formatter.serverSignature(credential.serverKey(), clientFirst, serverFirst, clientFinal);
-        return new Result(
-                new ServerFinalMessage(null, proof).toBytes(), authenticator.ofCredential(user, mechanism, credential));
+        return new Result(new ServerFinalMessage(null, proof).toBytes(), identity);
     }
 }

@@ -37,7 +37,7 @@ class ScramExchangeTest {
         String nonce = new ServerFirstMessage(exchange.challenge()).nonce();
         String proof = "c=biws,r=" + nonce + ",p=" + Base64.getEncoder().encodeToString(new byte[32]);
 
-        assertThatThrownBy(() -> exchange.finish(proof.getBytes(UTF_8)))
+        assertThatThrownBy(() -> exchange.finish(proof.getBytes(UTF_8), "127.0.0.1"))
                 .hasMessage(Authenticator.wrongPassword().getMessage());
     }
 

@@ -180,7 +180,7 @@ class JwtVerifierTest {
         return node.security
                 .clients(ClientListener.DEFAULT)
                 .authenticator()
-                .ofToken(token.serialize())
+                .ofToken(token.serialize(), "127.0.0.1")
                 .principal();
     }
 }

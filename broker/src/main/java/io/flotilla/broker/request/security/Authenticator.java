@@ -34,13 +34,8 @@ public final class Authenticator {
     public static final String OAUTHBEARER = "OAUTHBEARER";
     public static final String GSSAPI = "GSSAPI";
 
-    /** An address may fail this many logins in a burst, and then one per second. */
-    static final int FAILURES_BURST = 20;
-
     /** Successful logins cost as much as failed ones, so one address must not fill the workers' queue. */
     static final int PENDING_PER_ADDRESS_MAX = 100;
-
-    private static final long FAILURE_NANOS = 1_000_000_000L;
 
     private static final String ONLY_KERBEROS = "this listener requires GSSAPI, which only Kafka's clients have;"
             + " use another listener, or add a mechanism to its sasl.enabled.mechanisms";
@@ -52,7 +47,7 @@ public final class Authenticator {
     private final Executor workers;
     private final Clock clock;
     private final Multiset<String> pending = ConcurrentHashMultiset.create();
-    private final TokenBuckets<String> failures;
+    private final LoginThrottle throttle;
     private volatile @Nullable ScramDecoys decoys;
 
     /**
@@ -90,7 +85,7 @@ public final class Authenticator {
         this.tokens = tokens;
         this.workers = workers;
         this.clock = clock;
-        this.failures = new TokenBuckets<>((FAILURES_BURST - 1) * FAILURE_NANOS, clock.nanos());
+        this.throttle = new LoginThrottle(clock);
     }
 
     public List<String> mechanisms() {
@@ -185,6 +180,11 @@ public final class Authenticator {
         return settings.kerberos().orElseThrow();
     }
 
+    /** Runs a step of a GSSAPI exchange, unless the address has failed too often. Call it within {@link #attempt}. */
+    public <T> T ticketStep(String host, Supplier<T> step) {
+        return throttle.run(host, step);
+    }
+
     /** As in Kafka, the session outlives the ticket. Call it within {@link #attempt}. */
     public Identity ofTicket(String client) {
         return new Identity(principal(client, kerberos(), "sasl.kerberos.principal.to.local.rules"), () -> true);
@@ -207,7 +207,7 @@ public final class Authenticator {
         return attempt(host, () -> {
             String[] parts = header.strip().split(" +", 2);
             if (parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")) {
-                return ofToken(parts[1]);
+                return ofToken(parts[1], host);
             }
             boolean basic = parts.length == 2
                     && parts[0].equalsIgnoreCase("Basic")
@@ -226,7 +226,7 @@ public final class Authenticator {
             if (refusesClearPasswords()) {
                 throw failed(noClearPasswords());
             }
-            return ofPassword(pair[0], pair[1]);
+            return ofPassword(pair[0], pair[1], host);
         });
     }
 
@@ -236,7 +236,7 @@ public final class Authenticator {
                 + " sasl.enabled.mechanisms to accept passwords in clear text";
     }
 
-    /** Runs a check on a worker, unless the address has failed too often. A failure counts against it. */
+    /** Runs a check on a worker, and logs its failure. */
     public <T> CompletableFuture<T> attempt(String host, Supplier<T> check) {
         if (pending.add(host, 1) >= PENDING_PER_ADDRESS_MAX) {
             pending.remove(host);
@@ -254,27 +254,22 @@ public final class Authenticator {
     }
 
     private <T> T evaluate(String host, Supplier<T> check) {
-        if (failures.delayNanos(host, clock.nanos()) > 0) {
-            throw audited(
-                    host,
-                    FlotillaError.notApplied(
-                                    ErrorCode.THROTTLING_QUOTA_EXCEEDED,
-                                    "too many failed logins from " + host + "; retry in a second")
-                            .withRetryAfterMs(1_000));
-        }
         if (metadata.get().isEmpty()) {
             throw Authorizer.NOT_READY.exception();
         }
         try {
             return check.get();
         } catch (FlotillaException e) {
-            failures.spend(host, FAILURE_NANOS, clock.nanos());
             throw audited(host, e.error());
         }
     }
 
     /** Blocks, so call it within {@link #attempt}. An unknown user takes as long to reject as a wrong password. */
-    public Identity ofPassword(String user, String password) {
+    public Identity ofPassword(String user, String password, String host) {
+        return throttle.run(host, Acl.USER + user, () -> checkPassword(user, password));
+    }
+
+    private Identity checkPassword(String user, String password) {
         ScramMechanism mechanism = Collections.min(
                 decoys().mechanisms(user),
                 Comparator.comparing(each -> !mechanisms().contains(each.saslName())));
@@ -317,13 +312,28 @@ public final class Authenticator {
         }
     }
 
+    /** Ends a SCRAM exchange. A throttled client does not learn whether its proof was valid. */
+    public Identity ofProof(
+            String user, ScramMechanism mechanism, ScramCredential credential, boolean valid, String host) {
+        return throttle.run(host, Acl.USER + user, () -> {
+            if (!valid) {
+                throw wrongPassword();
+            }
+            return ofCredential(user, mechanism, credential);
+        });
+    }
+
     /** The identity of a user who has proved to know this credential's password. */
-    public Identity ofCredential(String user, ScramMechanism mechanism, ScramCredential proved) {
+    private Identity ofCredential(String user, ScramMechanism mechanism, ScramCredential proved) {
         return new Identity(Acl.USER + user, () -> credential(user, mechanism).equals(Optional.of(proved)));
     }
 
     /** Blocks, so call it within {@link #attempt}. */
-    public Identity ofToken(String token) {
+    public Identity ofToken(String token, String host) {
+        return throttle.run(host, "Bearer " + token, () -> checkToken(token));
+    }
+
+    private Identity checkToken(String token) {
         TokenVerifier.Claims claims = tokens.filter(any -> mechanisms().contains(OAUTHBEARER))
                 .orElseThrow(() -> failed("this listener accepts no tokens; see sasl.oauthbearer.jwks.endpoint.url"))
                 .verify(token);

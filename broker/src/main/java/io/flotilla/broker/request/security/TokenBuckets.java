@@ -6,8 +6,7 @@ import java.util.Map;
 /** A token bucket for each key. A full bucket equals a new one, so it is dropped. Thread-safe. */
 final class TokenBuckets<K> {
     /** Several per client connection that the heap allows. Beyond that, the least recently used is dropped. */
-    private static final long BUCKETS_MAX =
-            Math.min(100_000, Runtime.getRuntime().maxMemory() / (16 << 10));
+    static final long BUCKETS_MAX = Math.min(100_000, Runtime.getRuntime().maxMemory() / (16 << 10));
 
     private static final long SWEEP_INTERVAL_NANOS = 1_000_000_000L;
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Passwords are checked against the current metadata, and failures are limited per address. */
+/** Passwords are checked against the current metadata, and failures are limited per user and address. */
 class AuthenticatorTest {
     private static final ScramMechanism MECHANISM = ScramMechanism.SCRAM_SHA_256;
     private static final ScramUser USER = new ScramUser("alice", MECHANISM);
@@ -71,9 +71,9 @@ class AuthenticatorTest {
     }
 
     @Test
-    void anAddressThatFailsTooOftenWaitsASecond() {
-        for (int attempt = 0; attempt < Authenticator.FAILURES_BURST; attempt++) {
-            assertThatThrownBy(() -> logIn("no colon", HOST)).hasMessageContaining("authentication failed");
+    void aUserThatFailsTooOftenWaitsASecondAtThatAddress() {
+        for (int attempt = 0; attempt < LoginThrottle.USER_BURST; attempt++) {
+            assertThatThrownBy(() -> logIn("alice:wrong", HOST)).hasMessageContaining("authentication failed");
         }
 
         assertThatThrownBy(() -> logIn("alice:open:sesame", HOST)).hasMessageContaining("too many failed logins");
@@ -108,6 +108,29 @@ class AuthenticatorTest {
     @Test
     void plaintextConnectionIsNotExemptFromLoginWhenTlsIsRequired() {
         assertThat(authenticator.needsNoLogin(null)).isFalse();
+    }
+
+    @Test
+    void scramProofsShareTheLimitOfPasswords() {
+        var credential = authenticator.credentialOrDecoy("alice", MECHANISM);
+        for (int attempt = 0; attempt < LoginThrottle.USER_BURST; attempt++) {
+            assertThatThrownBy(() -> authenticator.ofProof("alice", MECHANISM, credential, false, HOST))
+                    .hasMessageContaining("the password is wrong");
+        }
+
+        assertThatThrownBy(() -> authenticator.ofProof("alice", MECHANISM, credential, true, HOST))
+                .hasMessageContaining("too many failed logins");
+        assertThatThrownBy(() -> logIn("alice:open:sesame", HOST)).hasMessageContaining("too many failed logins");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Basic Ym9iOndyb25n", "Bearer expired", "malformed"})
+    void aClientThatKeepsFailingDoesNotThrottleAnotherUserAtItsAddress(String header) {
+        for (int attempt = 0; attempt < 500; attempt++) {
+            assertThat(authenticator.ofHeader(header, HOST)).isCompletedExceptionally();
+        }
+
+        assertThat(logIn("alice:open:sesame", HOST).isValid()).isTrue();
     }
 
     private Authenticator create(ScramMechanism enabled, Executor workers) {
