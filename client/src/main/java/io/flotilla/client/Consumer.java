@@ -227,12 +227,19 @@ public final class Consumer implements AutoCloseable {
                 member.reconcile(commits);
                 long untilCommit = commits.autoCommit();
                 long untilRenewal = subscription.isGroupManaged() ? Long.MAX_VALUE : renewal.maybeRenew();
-                source.collect(records);
+                if (!member.isSuspended()) {
+                    source.collect(records);
+                }
                 long left = waits.left(deadline);
                 if (!records.isEmpty() || left <= 0) {
                     return records.toList();
                 }
-                waits.forEvents(Math.min(left, Math.min(untilCommit, untilRenewal)));
+                long nanos = Math.min(left, Math.min(untilCommit, untilRenewal));
+                if (member.isSuspended()) {
+                    waits.forSignal(nanos);
+                } else {
+                    waits.forEvents(nanos);
+                }
             }
         } finally {
             core.polls().left(core.clock().nanos());

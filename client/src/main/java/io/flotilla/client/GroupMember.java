@@ -52,6 +52,8 @@ final class GroupMember {
     /** The member has joined or revoked partitions, and onPartitionsAssigned has not been called since. */
     private boolean rebalancing;
 
+    private boolean suspended;
+
     /** Partitions to revoke once their positions are committed. */
     private record Revocation(Set<TopicPartition> revoked, CompletableFuture<Void> commit) {}
 
@@ -99,6 +101,7 @@ final class GroupMember {
     void reconcile(Commits commits) {
         while (subscribed) {
             GroupSnapshot latest = core.membership();
+            suspended = latest.suspended();
             NavigableSet<GroupPartition> target = catchUp(latest) ? latest.target() : null;
             Revocation pending = revocation;
             if (target == null || (pending != null && !pending.commit().isDone())) {
@@ -113,6 +116,11 @@ final class GroupMember {
                 assign(target, latest.pending());
             }
         }
+    }
+
+    /** {@link GroupSnapshot#suspended} as of the last {@link #reconcile}, which has dropped any lost partitions. */
+    boolean isSuspended() {
+        return subscribed && suspended;
     }
 
     /** Handles a lost or failed membership. Returns false if the member must rejoin before it has a target. */

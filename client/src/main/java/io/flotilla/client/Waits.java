@@ -42,9 +42,19 @@ final class Waits {
      * @throws WakeupException after wakeup, or on an interrupt, whose flag stays set
      */
     void forEvents(long nanos) {
+        awaitOnce(nanos, true);
+    }
+
+    /** Like {@link #forEvents}, for a caller that leaves the fetch events in the buffer. */
+    void forSignal(long nanos) {
+        awaitOnce(nanos, false);
+    }
+
+    private void awaitOnce(long nanos, boolean orEvent) {
         core.throwIfCrashed();
         try {
-            if (core.buffer().await(nanos) && !core.isCrashed()) {
+            boolean woken = orEvent ? core.buffer().await(nanos) : core.buffer().await(() -> false, nanos);
+            if (woken && !core.isCrashed()) {
                 throw new WakeupException();
             }
         } catch (InterruptedException e) {

@@ -118,6 +118,26 @@ class GroupConsumerTest {
     }
 
     @Test
+    void pollReturnsNothingBeyondTheSessionWhileTheCoordinatorLoadsAndThenContinues() {
+        cluster.setSessionTimeoutMs(4_000);
+        Trace trace = new Trace();
+        Consumer consumer = consumer("retry.backoff.ms", "20", "retry.backoff.max.ms", "50");
+        consumer.subscribe(List.of(TOPIC), trace);
+        produce(0, 0, 1);
+        read(consumer, 1);
+        trace.events.clear();
+
+        cluster.setLoading(true);
+        assertThat(consumer.poll(Duration.ofMillis(4_200))).isEmpty();
+        produce(0, 1, 2);
+        assertThat(consumer.poll(Duration.ofMillis(300))).isEmpty();
+        cluster.setLoading(false);
+
+        assertThat(read(consumer, 1)).extracting(ConsumerRecord::offset).containsExactly(1L);
+        assertThat(trace.events).isEmpty();
+    }
+
+    @Test
     void secondMemberTakesOverHalfOfThePartitions() {
         produce(0, 0, 5);
         produce(1, 0, 5);

@@ -53,6 +53,9 @@ public final class FakeCluster implements AutoCloseable {
     /** Commit requests get no response. */
     boolean muteCommits;
 
+    boolean loading;
+    int sessionTimeoutMs = 10_000;
+
     int mutedCommits;
     final List<GroupPartitions> renewed = new ArrayList<>();
 
@@ -271,6 +274,16 @@ public final class FakeCluster implements AutoCloseable {
     public synchronized void moveCoordinator(int broker) {
         coordinator = broker;
         groups.values().forEach(FakeGroup::coordinatorMoved);
+    }
+
+    /** Makes the coordinator end its streams and reject joins, or serve again. */
+    public synchronized void setLoading(boolean now) {
+        loading = now;
+        groups.values().forEach(FakeGroup::coordinatorMoved);
+    }
+
+    public synchronized void setSessionTimeoutMs(int ms) {
+        sessionTimeoutMs = ms;
     }
 
     /** Removes all members of a group, as if their sessions had expired. */

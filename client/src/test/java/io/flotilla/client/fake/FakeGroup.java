@@ -60,6 +60,10 @@ final class FakeGroup {
     }
 
     void hello(JoinHello hello, StreamObserver<JoinResponse> stream) {
+        if (cluster.loading) {
+            end(stream, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+            return;
+        }
         Member known = members.get(hello.getMemberId());
         boolean taken = hello.hasInstanceId()
                 && members.values().stream()
@@ -222,7 +226,7 @@ final class FakeGroup {
                 .setMemberEpoch(member.epoch)
                 .setPending(member.sent.isEmpty() && !member.target.isEmpty())
                 .setHeartbeatIntervalMs(100)
-                .setSessionTimeoutMs(10_000);
+                .setSessionTimeoutMs(cluster.sessionTimeoutMs);
         Map<String, AssignedTopic.Builder> topics = new TreeMap<>();
         member.sent.forEach(partition -> topics.computeIfAbsent(
                         partition.topic(), name -> AssignedTopic.newBuilder().setTopic(topic(name)))

@@ -395,6 +395,10 @@ final class GatewayMember implements RecordFeed.Listener {
         return assignmentVersion;
     }
 
+    boolean isSuspended() {
+        return snapshot.suspended();
+    }
+
     boolean hasJoined() {
         return seenRevision >= 0;
     }

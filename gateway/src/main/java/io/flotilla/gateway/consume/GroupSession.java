@@ -173,6 +173,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
     private int room(GatewayMember current) {
         if (current.assignmentVersion() != sentAssignmentVersion
                 || current.hasUncommittedStart()
+                || current.isSuspended()
                 || current.readFailure() != null) {
             return 0;
         }

@@ -29,6 +29,7 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     /** Whether an open transaction holds the offsets. */
     boolean unstable;
 
+    boolean loading;
     Executor loop = Runnable::run;
     private @Nullable JoinListener member;
 
@@ -51,6 +52,13 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
         toMember(listener -> listener.rejected(error));
     }
 
+    /** Ends the member's stream, and rejects its joins until {@link #loading} is cleared. */
+    void reload() {
+        loading = true;
+        FlotillaError error = FlotillaError.notApplied(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "loading");
+        toMember(listener -> listener.rejected(error));
+    }
+
     void completeCommit() {
         Commit commit = commits.remove();
         commit.offsets()
@@ -70,6 +78,9 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     @Override
     public JoinStream join(Endpoint coordinator, JoinParams hello, JoinListener listener) {
         member = listener;
+        if (loading) {
+            reload();
+        }
         return this;
     }
 

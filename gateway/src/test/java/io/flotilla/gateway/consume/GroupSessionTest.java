@@ -78,6 +78,24 @@ class GroupSessionTest {
     }
 
     @Test
+    void aStreamSurvivesALongLoadButDeliversNothingBeyondItsSession() {
+        join(subscribe);
+        coordinator.reload();
+        gateway.pass(40_000);
+        leader.append(0, 1, 1);
+        gateway.pass(20_000);
+        leader.append(0, 1, 1);
+        coordinator.loading = false;
+        gateway.pass(2_000);
+        assertThat(sink.status).isEqualTo("open");
+        assertThat(offsets()).containsExactly(0L);
+
+        coordinator.assign(0, 1);
+        gateway.pass(0);
+        assertThat(offsets()).containsExactly(0L, 1L);
+    }
+
+    @Test
     void aTransactionalStreamNeedsTheFeatureLevel() {
         gateway.setFeatureLevel(FeatureRange.TRANSACTIONS - 1);
         send(ConsumeRequest.newBuilder().setSubscribe(subscribe.setTransactional(true)));

@@ -7,6 +7,7 @@ import io.flotilla.broker.coordinator.group.core.request.JoinParams;
 import io.flotilla.broker.coordinator.group.core.request.MemberStreamId;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -38,7 +39,16 @@ final class MemberRequests {
                             logJoin(join, assignment);
                             groups.streams.onJoined(id.connection(), assignment);
                         })),
-                stream::end);
+                error -> rejectUnloaded(shard, error, stream));
+    }
+
+    /** A member that is told of a load keeps its partitions for another session, so no successor may be serving. */
+    private static void rejectUnloaded(CoordinatorShard<?> shard, FlotillaError error, MemberStream stream) {
+        if (error.code() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
+            shard.afterConfirmation(ResultCallback.of(none -> {}, stream::end)).onFailure(error);
+        } else {
+            stream.end(error);
+        }
     }
 
     private static void logJoin(JoinParams join, Assignment assignment) {

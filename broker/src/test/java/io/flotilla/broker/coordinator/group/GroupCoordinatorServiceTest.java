@@ -75,6 +75,19 @@ class GroupCoordinatorServiceTest {
     }
 
     @Test
+    void aReplacedCoordinatorDoesNotTellAMemberThatItIsLoading() {
+        groups.log.holdCommits();
+        groups.commit(8);
+        groups.failOver().log.holdConfirmations();
+
+        Member member = groups.reconnect("a", 1);
+        groups.log.failConfirmations(FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "replaced"));
+        groups.runLoop();
+
+        assertThat(member.stream().ended().orElseThrow().code()).isEqualTo(ErrorCode.NOT_COORDINATOR);
+    }
+
+    @Test
     void classicHeartbeatsShareConfirmations() {
         for (int i = 0; i < 1_000; i++) {
             assertThat(groups.advanceMs(1).acceptedHeartbeat().result()).isEqualTo(Decision.Nothing.NOTHING);

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param failure the error that ended the membership until the next subscribe; null if there is none
  * @param idle the member left because max.poll.interval.ms expired; the next poll rejoins
  * @param pending the target is empty only because the rebalance is not complete
+ * @param suspended the session has run out while the coordinator was loading. The member keeps its partitions, but must
+ *     deliver none of their records: the previous coordinator may have removed it
  */
 public record GroupSnapshot(
         long revision,
@@ -21,7 +23,8 @@ public record GroupSnapshot(
         @Nullable NavigableSet<GroupPartition> target,
         @Nullable FlotillaError failure,
         boolean idle,
-        boolean pending) {
+        boolean pending,
+        boolean suspended) {
     /** The state before the first subscription. */
-    public static final GroupSnapshot NONE = new GroupSnapshot(0, 0, null, null, false, false);
+    public static final GroupSnapshot NONE = new GroupSnapshot(0, 0, null, null, false, false, false);
 }

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A group member's state machine, after KIP-848: joins, sends heartbeats, receives target assignments and reports its
  * owned partitions. After a stream failure it resumes with the same id and epoch. If it is fenced, or gets no response
- * for the session timeout, it loses its partitions and rejoins. Owned by the client's loop.
+ * for the session timeout, it loses its partitions and rejoins. A coordinator that is loading keeps it waiting,
+ * {@link GroupSnapshot#suspended}. Owned by the client's loop.
  */
 public final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
@@ -29,6 +30,9 @@ public final class Membership {
 
     /** A stream that fails sooner than this causes a backoff, even if the join succeeded. */
     static final long WORKED_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How much longer than its session a member waits for a coordinator that is loading. */
+    private static final long SUSPENDED_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -53,6 +57,11 @@ public final class Membership {
     private @Nullable Runnable whenLeft;
     /** The send time of the last request that got a response. The session timeout runs from here. */
     private long lastAckedNanos;
+
+    /** How long after {@link #lastAckedNanos} the last join was sent that found the coordinator loading; or 0. */
+    private long loadingNanos;
+
+    private boolean suspended;
 
     private long heartbeatNanos = JoinLink.HEARTBEAT_TIMEOUT_NANOS;
     private long sessionNanos = NEVER;
@@ -177,13 +186,25 @@ public final class Membership {
             goIdle();
             return 0;
         }
-        if (epoch > 0 && now - lastAckedNanos >= sessionNanos) {
+        long session = epoch > 0 ? lastAckedNanos + sessionNanos - now : NEVER;
+        if (session <= -loadingNanos) {
             lose("no response from the coordinator within the session timeout");
             return 0;
         }
-        long session = epoch > 0 ? lastAckedNanos + sessionNanos - now : NEVER;
+        if (session <= 0) {
+            suspend();
+            session += loadingNanos;
+        }
         long wait = open == null ? connect() : supervise(open);
         return Math.min(Math.min(polled, session), wait);
+    }
+
+    private void suspend() {
+        if (!suspended) {
+            LOG.info("Member {} of group {} pauses until its coordinator has loaded", memberId, settings.group());
+            suspended = true;
+            publishNoTarget(null, false);
+        }
     }
 
     private long awaitLeave(JoinLink open) {
@@ -274,6 +295,8 @@ public final class Membership {
             }
             if (requestNanos != JoinLink.UNSOLICITED) {
                 lastAckedNanos = requestNanos;
+                loadingNanos = 0;
+                suspended = false;
                 backoff.reset();
             }
             epoch = assignment.memberEpoch();
@@ -285,7 +308,8 @@ public final class Membership {
                     assignment.partitions(),
                     null,
                     false,
-                    assignment.pending()));
+                    assignment.pending(),
+                    suspended));
             offers.add(published.revision(), assignment.partitions());
         }
 
@@ -305,6 +329,10 @@ public final class Membership {
             if (phase == Phase.LEAVING) {
                 left();
             } else {
+                if (error.code() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS && epoch > 0 && !ended.isJoined()) {
+                    // The coordinator starts a full session when it has loaded, which is after this join was sent.
+                    loadingNanos = Math.min(ended.openedNanos() - lastAckedNanos, SUSPENDED_NANOS_MAX);
+                }
                 rejectedBy(ended.coordinator(), error);
             }
         }
@@ -388,14 +416,17 @@ public final class Membership {
     /** Ends this incarnation. The caller must publish a snapshot. */
     private void endIncarnation() {
         published = new GroupSnapshot(
-                published.revision(), published.incarnation() + 1, null, null, published.idle(), false);
+                published.revision(), published.incarnation() + 1, null, null, published.idle(), false, false);
+        loadingNanos = 0;
+        suspended = false;
         epoch = 0;
         owned = new TreeSet<>();
         offers.clear();
     }
 
     private void publishNoTarget(@Nullable FlotillaError failure, boolean idle) {
-        publish(new GroupSnapshot(published.revision() + 1, published.incarnation(), null, failure, idle, false));
+        publish(new GroupSnapshot(
+                published.revision() + 1, published.incarnation(), null, failure, idle, false, suspended));
     }
 
     private void publish(GroupSnapshot snapshot) {

@@ -253,6 +253,42 @@ class MembershipTest {
     }
 
     @Test
+    void memberKeepsItsPartitionsThroughALoadThatOutlastsItsSession() {
+        failOverAndLoadFor(25_000);
+
+        assertThat(story.snapshot().incarnation()).isZero();
+        assertThat(stream().hello.memberEpoch()).isEqualTo(4);
+        assertThat(stream().hello.owned()).isEqualTo(SimCoordinators.partitions(0));
+    }
+
+    @Test
+    void memberLosesItsPartitionsASessionAfterItSentTheLastJoinThatALoadingCoordinatorAnswered() {
+        failOverAndLoadFor(12_000);
+        story.after(3_000);
+        stream().listener.rejected(refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
+
+        assertThat(story.after(6_999).snapshot().incarnation()).isZero();
+        assertThat(story.after(1).snapshot().incarnation()).isOne();
+    }
+
+    @Test
+    void memberDoesNotWaitForALoadForEver() {
+        failOverAndLoadFor(320_000);
+
+        assertThat(story.snapshot().incarnation()).isOne();
+    }
+
+    private void failOverAndLoadFor(long ms) {
+        story.holding(4, 0).alive(1_000);
+        stream().listener.broken(GONE);
+        story.after(0);
+        for (long waited = 0; waited < ms; waited += 500) {
+            stream().listener.rejected(refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
+            story.after(500);
+        }
+    }
+
+    @Test
     void fatalErrorIsReportedUntilNextSubscribe() {
         story.subscribed("songs");
         brokers.lastFind().listener().onResponse(ONE);

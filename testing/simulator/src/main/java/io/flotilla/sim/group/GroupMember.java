@@ -118,7 +118,9 @@ final class GroupMember implements Member {
             apply(published);
             wait = 0;
         }
-        for (FetchEvent event = stalled ? null : buffer.take(); event != null; event = buffer.take()) {
+        for (FetchEvent event = stalled || published.suspended() ? null : buffer.take();
+                event != null;
+                event = buffer.take()) {
             take(event);
             wait = 0;
         }
