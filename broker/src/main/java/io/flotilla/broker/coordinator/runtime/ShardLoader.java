@@ -13,6 +13,7 @@ import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.RecordReader;
+import java.util.Iterator;
 
 /**
  * Replays a shard's log from its start to the log end offset at the time loading begins. Finishes only when all those
@@ -20,6 +21,9 @@ import io.flotilla.model.record.RecordReader;
  * be truncated (R18). Loop thread only.
  */
 final class ShardLoader {
+    /** A replay yields to other tasks after this many records: on a new, busy JVM a whole read can take seconds. */
+    private static final int SLICE_RECORDS = 128;
+
     private final ShardLog log;
     private final Loop loop;
     private final Listener listener;
@@ -85,13 +89,25 @@ final class ShardLoader {
                     ErrorCode.KAFKA_STORAGE_ERROR, "a batch at or after offset " + next + " is corrupt: " + defect));
             return;
         }
+        replaySlice(read, BatchRegion.of(read.batches()).iterator());
+    }
+
+    private void replaySlice(CommittedBatches read, Iterator<BatchView> batches) {
+        if (cancelled) {
+            return;
+        }
         try {
-            for (BatchView batch : BatchRegion.of(read.batches())) {
-                replay(batch);
+            long sliceEnd = records + SLICE_RECORDS;
+            while (records < sliceEnd && batches.hasNext()) {
+                replay(batches.next());
             }
         } catch (CorruptBatchException | IllegalArgumentException e) {
             listener.onFailure(FlotillaError.notApplied(
                     ErrorCode.KAFKA_STORAGE_ERROR, "a batch at offset " + next + " cannot be read: " + e.getMessage()));
+            return;
+        }
+        if (batches.hasNext()) {
+            loop.executeLater(() -> replaySlice(read, batches));
             return;
         }
         // An empty read below the high watermark means that compaction has removed the remaining batches.

@@ -14,6 +14,7 @@ import io.flotilla.model.record.RecordReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ShardLoaderTest implements ShardLoader.Listener {
@@ -87,6 +88,22 @@ class ShardLoaderTest implements ShardLoader.Listener {
 
         assertThat(events).containsExactly("failure KAFKA_STORAGE_ERROR");
         assertThat(log.corruptOffsets()).containsExactly(1L);
+    }
+
+    @Test
+    void requestsOvertakeALongReplay() {
+        List<String> keys =
+                IntStream.range(0, 1_000).mapToObj(Integer::toString).toList();
+        keys.forEach(this::append);
+        loader.start();
+        loop.runOne();
+
+        loop.execute(() -> events.add("heartbeat"));
+        runLoop();
+
+        assertThat(events.indexOf("heartbeat")).isLessThan(300);
+        events.removeAll(List.of("heartbeat", "end"));
+        assertThat(events).isEqualTo(keys);
     }
 
     @Test
