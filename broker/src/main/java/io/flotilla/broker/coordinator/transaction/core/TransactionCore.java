@@ -189,7 +189,8 @@ public final class TransactionCore {
 
     private Optional<FlotillaError> create(String id, int timeoutMs, long producerId, long lockToken, EventTime now) {
         while (!quota.admitsId(id)) {
-            if (!expireOne(now.expiryMs() - TransactionSettings.EARLY_EXPIRATION_MS)) {
+            if (!expire(ids.superseded(now.expiryMs()))
+                    && !expire(ids.idleSince(now.expiryMs() - TransactionSettings.EARLY_EXPIRATION_MS))) {
                 return Optional.of(quota.exceeded());
             }
         }
@@ -455,16 +456,15 @@ public final class TransactionCore {
             long idleMs = quota.usedBytes() > quota.limitBytes()
                     ? Math.min(settings.idExpirationMs(), TransactionSettings.EARLY_EXPIRATION_MS)
                     : settings.idExpirationMs();
-            if (!expireOne(now.expiryMs() - idleMs)) {
+            if (!expire(ids.superseded(now.expiryMs())) && !expire(ids.idleSince(now.expiryMs() - idleMs))) {
                 expirationCheckNanos = now.nanos() + EXPIRATION_CHECK_NANOS;
             }
         }
         return ids.accept(ids.size());
     }
 
-    /** Deletes the least recently updated idle id, unless it was updated after the given time. */
-    private boolean expireOne(long idleSinceMs) {
-        String id = ids.idleSince(idleSinceMs);
+    /** Deletes the id, and returns whether there was one. */
+    private boolean expire(@Nullable String id) {
         if (id != null) {
             unusedEpochs.remove(id);
             completionWrites.cancel(id);

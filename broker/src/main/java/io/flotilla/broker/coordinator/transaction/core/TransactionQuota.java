@@ -16,6 +16,8 @@ public final class TransactionQuota {
     /** A tree node, a partition id and a topic id of its own; rounded up. */
     private static final int PARTICIPANT_BYTES = 128;
 
+    private static final long SUPERSEDED_RETENTION_MS_MIN = 60_000;
+
     private final long limitBytes;
     private final QuotaCounter usedBytes;
 
@@ -43,6 +45,15 @@ public final class TransactionQuota {
 
     boolean admitsParticipants(Participants more) {
         return usedBytes() + bytes(more) <= 2 * limitBytes;
+    }
+
+    /**
+     * How long {@link SerialIds superseded ids} stay: a minute while a sixteenth of the limit is free, and twice as
+     * long for each further 128th. All shards thus delete down to a similar age, and leave room for each other.
+     */
+    long supersededRetentionMs() {
+        long doublings = (limitBytes - usedBytes()) / Math.max(1, limitBytes / 128) - 8;
+        return SUPERSEDED_RETENTION_MS_MIN << Math.max(0, Math.min(30, doublings));
     }
 
     FlotillaError exceeded() {

@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
 import io.flotilla.proto.internal.v1.TransactSequence;
+import java.util.Comparator;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,9 @@ public record TransactionalIdState(
         @Nullable EndedTransaction ended,
         @Nullable TransactSequence sequence,
         long lockToken) {
+
+    static final Comparator<TransactionalIdState> OLDEST_FIRST =
+            Comparator.comparingLong(TransactionalIdState::updatedMs).thenComparing(TransactionalIdState::id);
 
     /** Kafka's transaction states. */
     public enum Phase {

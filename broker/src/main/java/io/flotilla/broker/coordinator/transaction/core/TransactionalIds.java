@@ -3,7 +3,6 @@ package io.flotilla.broker.coordinator.transaction.core;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.CoordinatorRecord;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -24,8 +23,9 @@ final class TransactionalIds {
     /** Has each id's current producer id, and that of its ended transaction. */
     private final Map<Long, String> byProducerId = new TreeMap<>();
     /** The ids without an ongoing transaction or missing markers, least recently updated first. */
-    private final NavigableSet<TransactionalIdState> idle = new TreeSet<>(
-            Comparator.comparingLong(TransactionalIdState::updatedMs).thenComparing(TransactionalIdState::id));
+    private final NavigableSet<TransactionalIdState> idle = new TreeSet<>(TransactionalIdState.OLDEST_FIRST);
+
+    private final SerialIds serial = new SerialIds();
 
     /** The ids that are not idle. */
     private final Map<String, TransactionalIdState> active = new TreeMap<>();
@@ -70,11 +70,19 @@ final class TransactionalIds {
                 : idle.first().id();
     }
 
+    /** A superseded id that the quota no longer has room for. */
+    @Nullable
+    String superseded(long nowMs) {
+        return serial.supersededSince(nowMs - quota.supersededRetentionMs());
+    }
+
     /** Changes or deletes an id's state in memory only. */
     void apply(String id, @Nullable TransactionalIdState next) {
         TransactionalIdState before = next == null ? byId.remove(id) : byId.put(id, next);
         if (before != null) {
-            idle.remove(before);
+            if (idle.remove(before)) {
+                serial.remove(before);
+            }
             active.remove(id);
             byProducerId.remove(before.producer().id());
             if (before.ended() != null) {
@@ -85,6 +93,7 @@ final class TransactionalIds {
         if (next != null) {
             if (next.ongoing() == null && !next.needsMarkers()) {
                 idle.add(next);
+                serial.add(next);
             } else {
                 active.put(id, next);
             }

@@ -1,0 +1,146 @@
+package io.flotilla.broker.coordinator.transaction.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.record.QuotaCounter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Which transactional ids expire when the shards of a broker fill their quota of about 1,500 ids. */
+class IdExpiryTest {
+    private static final long HOUR_MS = 3_600_000;
+    private static final int TIMEOUT_MS = 60_000;
+    private static final TransactionSettings SETTINGS = new TransactionSettings(TIMEOUT_MS, 7 * 24 * HOUR_MS);
+
+    private final TransactionQuota quota = new TransactionQuota(1_000_000, QuotaCounter.singleThreaded());
+    private final List<Shard> shards = Stream.generate(Shard::new).limit(5).toList();
+    private long nowMs = HOUR_MS;
+    private long spareId;
+
+    private final class Shard {
+        final List<CoordinatorRecord> log = new ArrayList<>();
+        TransactionCore core = new TransactionCore(SETTINGS, quota);
+
+        <R> TransactionDecision<R> run(Function<TransactionCore, TransactionDecision<R>> input) {
+            TransactionDecision<R> decision = input.apply(core);
+            log.addAll(decision.records());
+            return decision;
+        }
+
+        void failOver() {
+            core.release();
+            core = new TransactionCore(SETTINGS, quota);
+            log.forEach(core::replay);
+            core.loaded(now());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void jobWithAnIdPerCheckpointOutlivesTheQuota(boolean writes) {
+        runJob("sink", 1, 500, writes);
+        shards.forEach(Shard::failOver);
+        runJob("sink", 501, 1_000, writes);
+
+        assertThat(quota.usedBytes()).isLessThan(quota.limitBytes());
+        assertThat(IntStream.rangeClosed(941, 1_000)).allMatch(checkpoint -> exists("sink-0-" + checkpoint));
+    }
+
+    @Test
+    void busyJobDisplacesNeitherIdleProducersNorTheLastCommitOfAStoppedJob() {
+        List<String> producers =
+                IntStream.range(0, 20).mapToObj(number -> "app-" + number).toList();
+        producers.forEach(id -> after(1).init(id));
+        ProducerIdAndEpoch last = init("stopped-0-1").value();
+        commit("stopped-0-1", last);
+        runJob("stopped", 2, 20, false);
+
+        after(2 * HOUR_MS).runJob("sink", 1, 600, true);
+
+        assertThat(producers).allMatch(this::exists);
+        assertThat(end("stopped-0-1", last).error())
+                .as("a restored job commits again")
+                .isNull();
+    }
+
+    @Test
+    void idsThatAreReusedStay() {
+        for (int number = 0; number < 20; number++) {
+            String id = "pool-0-" + number;
+            commit(id, after(1).init(id).value());
+            commit(id, after(1).init(id).value());
+        }
+
+        runJob("sink", 1, 600, true);
+
+        assertThat(IntStream.range(0, 20)).allMatch(number -> exists("pool-0-" + number));
+    }
+
+    @Test
+    void oldCheckpointsStayWhileThereIsRoom() {
+        runJob("sink", 1, 250, true);
+
+        assertThat(after(6 * 24 * HOUR_MS).exists("sink-0-1")).isTrue();
+    }
+
+    /** Flink's sink with four subtasks and a checkpoint every second. Without records, it commits nothing. */
+    private void runJob(String prefix, int first, int last, boolean writes) {
+        for (int checkpoint = first; checkpoint <= last; checkpoint++) {
+            after(1_000);
+            for (int subtask = 0; subtask < 4; subtask++) {
+                String id = prefix + "-" + subtask + "-" + checkpoint;
+                TransactionDecision<ProducerIdAndEpoch> producer = init(id);
+                assertThat(producer.error()).as(id).isNull();
+                if (writes) {
+                    commit(id, producer.value());
+                }
+            }
+        }
+    }
+
+    private TransactionDecision<ProducerIdAndEpoch> init(String id) {
+        return shard(id).run(core -> core.init(id, TIMEOUT_MS, ProducerIdAndEpoch.NONE, spareId++, now()));
+    }
+
+    private void commit(String id, ProducerIdAndEpoch producer) {
+        shard(id).run(core -> core.enlist(new Enlistment(id, producer, Participants.ofGroup("g"), false), 1, now()));
+        EndedTransaction ended = end(id, producer).ended().get(id);
+        shard(id).run(core -> core.onMarkersCommitted(id, ended, now()));
+    }
+
+    private TransactionDecision<ProducerIdAndEpoch> end(String id, ProducerIdAndEpoch producer) {
+        return shard(id)
+                .run(core -> core.end(new TransactionCore.End(id, producer, true, true, null), spareId++, now()));
+    }
+
+    private boolean exists(String id) {
+        return shard(id).core.describe(id).error() == null;
+    }
+
+    private Shard shard(String id) {
+        return shards.get(InternalTopic.partitionOf(id, shards.size()));
+    }
+
+    private IdExpiryTest after(long ms) {
+        nowMs += ms;
+        for (Shard shard : shards) {
+            while (shard.core.nextDeadlineNanos() <= now().nanos()) {
+                shard.run(core -> core.tick(now()));
+            }
+        }
+        return this;
+    }
+
+    private EventTime now() {
+        return new EventTime(nowMs * 1_000_000, nowMs);
+    }
+}
