@@ -12,7 +12,3 @@ lint:
       - src/main/proto/flotilla/v1/stream.proto
     RPC_RESPONSE_STANDARD_NAME:
       - src/main/proto/flotilla/v1/stream.proto
-breaking:
-  use:
-    # Stricter than WIRE_JSON, which lets RPCs and messages be removed and generated code break.
-    - FILE
