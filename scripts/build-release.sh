@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compiles a release from git history, for check-compatibility.sh and the upgrade tests. Run it after a build.
+# Compiles a release from git history, for the upgrade tests.
 #
 # Usage: build-release.sh [--image] [COMMIT]
 #        build-release.sh --list
@@ -8,13 +8,13 @@
 #   --list    print the commits of all releases, oldest first
 #   --image   also build its container image, flotilla:release
 #
-# The result is cached in target/compatibility, and its directory is printed. It uses this build's third-party libraries.
+# The result has the libraries that the release's poms name. It is cached in target/releases, and its directory is printed.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 releases=(c89dc943ae0d0f229878b40fe3aedb92caad2f3a fc2caed7ef73b779c80787a5d3e24b30a91502e3
-  4f9dc501f5f01ea2fa1e579d55ef235ec699c9a6)
+  4f9dc501f5f01ea2fa1e579d55ef235ec699c9a6 4f48bef238354204347cf9b87d8c0c4b7d2e49ef)
 release=${releases[-1]}
 
 image=false
@@ -27,9 +27,9 @@ for argument in "$@"; do
     *) release=$(printf '%s\n' "${releases[@]}" | grep "^$argument" | sed -n 1p) || die "'$argument' is not a release; see --list" ;;
   esac
 done
-old=$FLOTILLA_ROOT/target/compatibility/${release:0:7}
+old=$FLOTILLA_ROOT/target/releases/${release:0:7}
 
-# Maven only generates the stubs; plain javac compiles the rest, without the release's static checks.
+# Maven generates the stubs and resolves the libraries. One run of javac is faster than Maven's run for each module.
 compile() {
   local modules
   cd "$FLOTILLA_ROOT"
@@ -39,27 +39,28 @@ compile() {
   ensure_tools
   say "compiling release ${release:0:7}"
   rm -rf "$old"
-  mkdir -p "$old/lib.tmp"
-  git archive "$release" LICENSE pom.xml proto scripts docker "${modules[@]/%//src/main}" | tar -x -C "$old"
+  mkdir -p "$old"
+  git archive "$release" LICENSE '*pom.xml' proto scripts docker "${modules[@]/%//src/main}" | tar -x -C "$old"
   cd "$old"
-  mvn -q -B -f proto/pom.xml generate-sources >maven.log 2>&1 || { cat maven.log && die "cannot generate the release's stubs"; }
-  find "$FLOTILLA_LIB/" -name '*.jar' ! -name 'flotilla-*' -exec cp -Lp -t lib.tmp {} +
+  mvn -q -B -pl cli -am process-classes dependency:copy-dependencies -Dmaven.main.skip \
+    -DincludeScope=runtime -DexcludeGroupIds=io.flotilla >maven.log 2>&1 ||
+    { cat maven.log && die "cannot get the stubs and libraries of release ${release:0:7}"; }
+  mv cli/target/dependency lib.tmp
   find "${modules[@]}" proto/target/generated-sources -name '*.java' >sources
-  "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 --release 17 -encoding UTF-8 -parameters -proc:none -nowarn -d classes \
-    -cp 'lib.tmp/*' @sources
-  "$JAVA_HOME/bin/jar" -cf lib.tmp/flotilla-client.jar \
+  "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -J-Xms1g --release 17 -encoding UTF-8 -parameters \
+    -proc:none -nowarn -d classes -cp 'lib.tmp/*' @sources
+  "$JAVA_HOME/bin/jar" -c0f lib.tmp/flotilla-client.jar \
     -C classes io/flotilla/client -C classes io/flotilla/model -C classes io/flotilla/proto
   rm -rf classes/io/flotilla/{client,model,proto}
-  "$JAVA_HOME/bin/jar" -cf lib.tmp/flotilla-server.jar -C classes . -C server/src/main/resources . -C cli/src/main/resources .
-  rm -rf classes sources proto/target "${modules[@]}"
+  "$JAVA_HOME/bin/jar" -c0f lib.tmp/flotilla-server.jar -C classes . -C server/target/classes . -C cli/target/classes .
+  rm -rf classes sources proto "${modules[@]}"
   mv lib.tmp lib
 }
 
-require_build
-# The compatibility check and an upgrade test may need the same release at once.
+# Two tests may need the same release at once.
 mkdir -p "${old%/*}"
 exec 9>"$old.lock"
 if command -v flock >/dev/null; then flock 9; fi
-if ! [ -d "$old/lib" ] || ! [ -f "$old/LICENSE" ]; then compile >&2; fi
+if ! [ -d "$old/lib" ]; then compile >&2; fi
 if $image; then FLOTILLA_LIB=$old/lib "$old/scripts/build-image.sh" --tag flotilla:release >&2; fi
 say "$old"

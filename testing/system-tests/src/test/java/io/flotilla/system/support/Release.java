@@ -13,6 +13,7 @@ public record Release(Path directory) {
     public static final String FIRST = "c89dc94";
     public static final String SECOND = "fc2caed";
     public static final String THIRD = "4f9dc50";
+    public static final String FOURTH = "4f48bef";
 
     public static Release of(String commit) throws Exception {
         Shell.Run built = Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("build-release.sh") + "' " + commit);
