@@ -106,10 +106,10 @@ final class RehearseCommand implements Callable<Integer> {
         Path home = Files.createDirectories(folder.resolve("node-" + (node + 1)));
         return Files.writeString(home.resolve("server.properties"), """
                 process.roles=broker,controller
-                node.id=%d
+                node.id=%s
                 cluster.id=rehearsal
-                listeners=CLIENT://127.0.0.1:%d,INTERNAL://127.0.0.1:%d
-                http.listener=127.0.0.1:%d
+                listeners=CLIENT://127.0.0.1:%s,INTERNAL://127.0.0.1:%s
+                http.listener=127.0.0.1:%s
                 controller.quorum.voters=%s
                 controller.quorum.bootstrap.servers=%s
                 log.dirs=%s

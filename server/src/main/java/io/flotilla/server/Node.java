@@ -69,6 +69,7 @@ final class Node implements AutoCloseable {
     /** Starts the node; call once. Throws StartupException, with nothing left running, on failure. */
     void start(FatalFaultHandler faultHandler) throws StartupException {
         try {
+            ErrnoTranslations.load();
             open(faultHandler);
         } catch (StartupException | RuntimeException e) {
             end();

@@ -17,7 +17,9 @@ public record KerberosJaas(String principal, String keyTab) {
     private static final String EXAMPLE =
             MODULE + " required useKeyTab=true keyTab=\"FILE\" principal=\"kafka/HOST@REALM\";";
     private static final String KEY = "gssapi.sasl.jaas.config";
-    private static final Pattern LINE = Pattern.compile("Line (\\d+):");
+
+    /** As in "Line 3:", in the language of the JVM. */
+    private static final Pattern LINE = Pattern.compile("\\t\\p{L}*\\h?(\\d+)\\h?\\p{L}*:");
 
     /**
      * Reads {@code inline} or, if that is empty, the section LISTENER.KafkaServer or KafkaServer of the JVM's JAAS

@@ -3,6 +3,7 @@ package io.flotilla.broker.storage.disk;
 import io.flotilla.model.disk.DescriptorExhaustion;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskException.Kind;
+import io.flotilla.model.error.Errno;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
@@ -11,8 +12,6 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /** Classifies the operating system's I/O errors. */
 final class Failures {
@@ -30,7 +29,7 @@ final class Failures {
                         && anyOpenFailsWith(failure.getReason()));
     }
 
-    /** Error messages may be localized. If opening /dev/null fails for the same reason, the disk is not the cause. */
+    /** For an unknown translation: if opening /dev/null fails for the same reason, the disk is not the cause. */
     private static boolean anyOpenFailsWith(String reason) {
         try {
             FileChannel.open(Path.of("/dev/null")).close();
@@ -53,16 +52,7 @@ final class Failures {
         if (cause instanceof ClosedChannelException) {
             return Kind.CLOSED;
         }
-        return isFull(cause.getMessage()) ? Kind.FULL : Kind.IO;
-    }
-
-    /** The JDK reports ENOSPC and EDQUOT only through the system's message. */
-    private static boolean isFull(@Nullable String message) {
-        if (message == null) {
-            return false;
-        }
-        var text = message.toLowerCase(Locale.ROOT);
-        return text.contains("no space left") || text.contains("quota exceeded");
+        return Errno.ENOSPC.matches(cause) || Errno.EDQUOT.matches(cause) ? Kind.FULL : Kind.IO;
     }
 
     private static String describe(IOException cause) {

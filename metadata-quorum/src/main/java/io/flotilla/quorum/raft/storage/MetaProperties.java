@@ -65,7 +65,7 @@ record MetaProperties(NodeIdentity identity, UUID directoryId, boolean formatted
                 # Whose metadata directory this is. Written by Flotilla; do not edit or delete.
                 version=%s
                 cluster.id=%s
-                node.id=%d
+                node.id=%s
                 quorum.id=%s
                 directory.id=%s
                 formatted=%b
