@@ -77,7 +77,6 @@ record RecoveryRunbooks(Deployment deployment, Operator operator) {
         reassign.run("--verify");
         operator.shell(node, "ls -d /data/2/orders-0.*; chmod 0 /data/2");
         expect(operator.shell("while flotilla log-dirs --describe $admin; do sleep 1; done"), "/data/2");
-        restartWithLogDirs(node, LOG_DIR);
         restartWithLogDirs(node, LOG_DIR + ",/data/3");
         // The following runbooks expect one directory.
         restartWithLogDirs(node, LOG_DIR);

@@ -122,6 +122,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: tiered topics, their manifests, and checkpoints in an object store. */
     public static final int REMOTE_STORAGE = 15;
 
+    /** From this level on: a broker that replaces a log directory with an unused one keeps its other logs. */
+    public static final int DISK_REPLACEMENT = 16;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -34,7 +34,9 @@ final class GrpcControllerMessages {
         new TreeMap<>(registration.listeners())
                 .forEach((name, endpoint) -> message.putListeners(name, endpoint.toString()));
         for (DirectoryMark mark : registration.directories()) {
-            LogDirReport.Builder report = LogDirReport.newBuilder().setDirectoryId(Ids.bytes(mark.directory()));
+            LogDirReport.Builder report = LogDirReport.newBuilder()
+                    .setDirectoryId(Ids.bytes(mark.directory()))
+                    .setUnused(mark.unused());
             mark.incarnations().forEach(incarnation -> report.addIncarnations(Ids.bytes(incarnation)));
             message.addLogDirs(report);
         }

@@ -36,8 +36,14 @@ public interface LocalLogs {
      * The incarnation history of one directory.
      *
      * @param incarnations the incarnations that used it, oldest first
+     * @param unused it holds no log, and has recorded no registration
      */
-    record DirectoryMark(DirectoryId directory, List<IncarnationId> incarnations) {
+    record DirectoryMark(DirectoryId directory, List<IncarnationId> incarnations, boolean unused) {
+        /** A directory that has been used. */
+        public DirectoryMark(DirectoryId directory, List<IncarnationId> incarnations) {
+            this(directory, incarnations, false);
+        }
+
         public DirectoryMark {
             incarnations = List.copyOf(incarnations);
         }

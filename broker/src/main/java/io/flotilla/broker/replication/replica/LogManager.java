@@ -114,9 +114,10 @@ public final class LogManager {
         directories.forEach(directory -> directory.advanceMetadataPosition(position));
     }
 
-    /** Whether every directory was shut down cleanly. */
+    /** Whether every directory was shut down cleanly. One that has just been added had nothing to lose. */
     public boolean hadCleanShutdown() {
-        return directories.stream().allMatch(LogDirectory::hadCleanShutdown);
+        return directories.stream().anyMatch(LogDirectory::hadCleanShutdown)
+                && directories.stream().allMatch(directory -> directory.hadCleanShutdown() || directory.isUnused());
     }
 
     /**
@@ -130,7 +131,7 @@ public final class LogManager {
         for (LogDirectory directory : directories) {
             try {
                 directory.recordIncarnation(incarnation);
-                marks.add(new DirectoryMark(directory.id(), directory.incarnations()));
+                marks.add(new DirectoryMark(directory.id(), directory.incarnations(), directory.isUnused()));
             } catch (DiskException e) {
                 if (e.isFull()) {
                     throw e; // the disk is healthy, and its logs are not lost

@@ -139,6 +139,11 @@ public final class LogDirectory {
         return content.cleanShutdown().wasFound();
     }
 
+    /** Whether it has recorded no registration and lists no log, so that nothing in it can be stale. */
+    public boolean isUnused() {
+        return brokerEpoch() == IncarnationsFile.NO_BROKER_EPOCH && logCount() == 0 && futureLogs.isIdle();
+    }
+
     /** Folders that are not in the catalogue; they were renamed and are otherwise untouched. */
     public List<String> strayFolders() {
         return List.copyOf(content.strayFolders());

@@ -39,6 +39,17 @@ class StartupRecoveryTest {
     }
 
     @Test
+    void directoryIsUnusedUntilItHasALog() {
+        LogDirectory directory = open();
+        assertThat(directory.isUnused()).isTrue();
+
+        new LogManager(List.of(directory))
+                .create(List.of(new NewLog(new PartitionId(new TopicId(new UUID(5, 6)), 0), "orders")));
+
+        assertThat(directory.isUnused()).isFalse();
+    }
+
+    @Test
     void abortedRecoveryEndsEarlyAndLeavesTheLogsUnchanged() {
         List<NewLog> logs = new ArrayList<>();
         for (int number = 0; number < LOGS; number++) {

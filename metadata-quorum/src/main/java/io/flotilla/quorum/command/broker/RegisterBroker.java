@@ -53,8 +53,8 @@ public final class RegisterBroker {
         }
         Draft draft = new Draft(image);
         List<IncarnationId> previousIncarnations = previousIncarnations(previous, request, incarnation);
-        KeptDirectories kept =
-                previous.map(earlier -> keptDirectories(earlier, request)).orElse(KeptDirectories.ALL);
+        KeptDirectories kept = previous.map(earlier -> keptDirectories(earlier, request, image.featureLevel()))
+                .orElse(KeptDirectories.ALL);
         BrokerRegistration fresh = registration(
                 request, incarnation, previousIncarnations, draft.nextRevision(), kept == KeptDirectories.SOME);
         if (previous.isEmpty() && image.featureLevel() >= FeatureRange.BROKER_REMOVAL) {
@@ -267,8 +267,8 @@ public final class RegisterBroker {
     private enum KeptDirectories {
         ALL,
         /**
-         * A directory is missing, now or since a previous incarnation that was never unfenced, and none is new. Before
-         * it serves, the broker reports each replica whose log it cannot find as lost.
+         * A directory is missing, now or since a previous incarnation that was never unfenced, and any new one is
+         * unused. Before it serves, the broker reports each replica whose log it cannot find as lost.
          */
         SOME,
         /** None, or they cannot be trusted: all logs count as lost. */
@@ -277,14 +277,15 @@ public final class RegisterBroker {
 
     /**
      * Returns NONE if a known directory does not list the previous incarnation, because it was then rolled back. Also
-     * if one is missing and another is new, because the new one may hold stale copies of the missing logs.
+     * if one is missing and a new one has been used before, because that may hold stale copies of the missing logs.
      */
-    private static KeptDirectories keptDirectories(BrokerRegistration earlier, RegisterBrokerRequest request) {
+    private static KeptDirectories keptDirectories(
+            BrokerRegistration earlier, RegisterBrokerRequest request, int featureLevel) {
         Set<DirectoryId> missing = new TreeSet<>(earlier.logDirs());
         boolean others = false;
         for (LogDirReport directory : request.getLogDirsList()) {
             if (!missing.remove(Ids.directory(directory.getDirectoryId()))) {
-                others = true;
+                others |= !directory.getUnused() || featureLevel < FeatureRange.DISK_REPLACEMENT;
             } else if (!listsIncarnation(directory, earlier.incarnation())) {
                 return KeptDirectories.NONE;
             }

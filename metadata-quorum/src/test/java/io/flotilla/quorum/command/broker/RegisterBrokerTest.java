@@ -23,6 +23,8 @@ import io.flotilla.quorum.command.decision.Elections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** R6: how a new incarnation of a broker affects ISRs, ELRs and leaderships. */
 class RegisterBrokerTest {
@@ -286,6 +288,29 @@ class RegisterBrokerTest {
         assertThat(cluster.partition(there).hasLeader()).isFalse();
         cluster.restart(1, true);
         assertThat(registered().directoryMissing()).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"15, false", "16, true"})
+    void unusedDirectoryInPlaceOfAMissingOneKeepsTheOtherLogs(int level, boolean kept) {
+        TestCluster single = TestCluster.atLevel(level, 1);
+        DirectoryId failed = single.addDirectory(1);
+        single.restart(1, true);
+        single.unfence(1);
+        TopicId topic = single.topic("orders", SYNCED, 1);
+        single.removeDirectory(1, failed);
+        var added = Ids.bytes(single.addDirectory(1));
+        var request = single.newIncarnation(1, true);
+        request.getLogDirsBuilderList()
+                .forEach(dir -> dir.setUnused(dir.getDirectoryId().equals(added)));
+
+        single.accepted(TestCluster.register(request));
+        single.restart(1, false); // before it has reported the missing logs
+
+        assertThat(single.image().brokers().broker(1).orElseThrow().directoryMissing())
+                .isEqualTo(kept);
+        single.unfence(1);
+        assertThat(single.partition(topic).hasLeader()).isEqualTo(kept);
     }
 
     /** The returning directory may hold a stale log of a partition whose current log was in the missing one. */

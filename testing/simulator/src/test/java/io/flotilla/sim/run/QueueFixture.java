@@ -53,19 +53,27 @@ final class QueueFixture {
     private static final List<Integer> NODES = List.of(1, 2, 3);
 
     final World world = new World(700, new Trace(null));
-    final Cluster cluster = new Cluster(world, new NodeSettings(NODES, NODES, 1, 1, 1 << 16, false, 0, 1, true));
-    final Operator operator = new Operator(world, cluster.machines(), cluster::image);
-    final ModelSource source = ModelSource.install(cluster.env());
+    final Cluster cluster;
+    final Operator operator;
+    final ModelSource source;
     Runnable afterEachEvent = () -> {};
 
-    private final StubClient client = new StubClient(
-            cluster.env().network().wire(),
-            NODES.stream().map(Node::clientEndpoint).toList(),
-            100,
-            "client");
+    private final StubClient client;
     private int brokerIndex;
 
     QueueFixture() {
+        this(1);
+    }
+
+    QueueFixture(int disks) {
+        cluster = new Cluster(world, new NodeSettings(NODES, NODES, disks, 1, 1 << 16, false, 0, 1, true));
+        operator = new Operator(world, cluster.machines(), cluster::image);
+        source = ModelSource.install(cluster.env());
+        client = new StubClient(
+                cluster.env().network().wire(),
+                NODES.stream().map(Node::clientEndpoint).toList(),
+                100,
+                "client");
         cluster.machines().forEach(Node::start);
         run(Duration.ofSeconds(6));
     }
