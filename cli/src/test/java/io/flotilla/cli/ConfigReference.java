@@ -163,7 +163,7 @@ final class ConfigReference {
             case MAX_COMPACTION_LAG_MS ->
                 new TopicDoc(
                         ServerKey.LOG_CLEANER_MAX_COMPACTION_LAG_MS,
-                        "age that forces compaction; the active segment waits until an append rolls it");
+                        "age that forces compaction, also of an idle partition");
             case DELETE_RETENTION_MS ->
                 new TopicDoc(LOG_CLEANER_DELETE_RETENTION_MS, "how long a tombstone stays after its first compaction");
             case MESSAGE_TIMESTAMP_BEFORE_MAX_MS ->

@@ -27,6 +27,11 @@ public record CompactionRules(
         }
     }
 
+    /** Whether records must be compacted by a deadline. */
+    public boolean hasMaxLag() {
+        return policy.compacts() && lagMsMax != Long.MAX_VALUE;
+    }
+
     /** These rules with the topic's overrides. */
     public CompactionRules with(CompactionSettings topic) {
         return new CompactionRules(

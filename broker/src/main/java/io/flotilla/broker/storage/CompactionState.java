@@ -39,6 +39,8 @@ public final class CompactionState {
 
     private volatile Runnable onReady = () -> {};
 
+    private volatile Runnable onLagCheck = () -> {};
+
     /** Replaced segments that older views may still read. Guarded by itself, so the loop never waits for a swap. */
     private final List<Retired> retired = new ArrayList<>();
 
@@ -104,6 +106,11 @@ public final class CompactionState {
         onReady = listener;
     }
 
+    /** @param listener must have the loop call {@link PartitionLog#rollIfOverdue}, without blocking */
+    public void onLagCheck(Runnable listener) {
+        onLagCheck = listener;
+    }
+
     /** No batch below this offset needs a marker: the cleaner has applied each transaction's outcome. Any thread. */
     public long cleanedOffset() {
         return cleanedOffset;
@@ -132,6 +139,16 @@ public final class CompactionState {
      */
     public record Claim(
             LogView view, long checkpointedStart, long limit, long cleanedTo, int changes, FinishedOffsets finished) {}
+
+    /** Asks the loop to roll the active segment if it is overdue, since no append may come to do so. */
+    public void requestLagCheck() {
+        if (config().compaction().hasMaxLag()) {
+            var extents = log.view().extents();
+            if (extents.get(extents.size() - 1).sizeBytes() > 0) {
+                onLagCheck.run();
+            }
+        }
+    }
 
     /** Claims the log. Returns false if it is closed, claimed, or has cleaned segments still to install. */
     public synchronized boolean claim() {

@@ -226,10 +226,11 @@ public final class Flusher {
             this.log = log;
         }
 
-        /** New and emptied logs can come by the thousand, and each creates files. */
+        /** New logs, emptied ones and idle ones that have rolled can come by the thousand, and each creates files. */
         boolean isBulk() {
             var offsets = log.offsets();
-            return offsets.recoveryPoint() <= offsets.logStart();
+            return offsets.recoveryPoint() <= offsets.logStart()
+                    || offsets.recoveryPoint() == log.view().logEnd();
         }
 
         boolean tryJournal() {

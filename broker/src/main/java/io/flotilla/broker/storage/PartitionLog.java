@@ -107,18 +107,32 @@ public final class PartitionLog {
     /** A full log takes no append that would roll it, and the cleaner leaves the active segment alone. */
     public void rollIfFull() {
         if (shareRetention.isFull() && segments.active().sizeBytes() > config.segmentBytes()) {
-            checkWritable();
-            storage.health().runOrFail(() -> {
-                DirectoryHealth.runIfSpace(this::roll);
-                view = newView();
-                return logEnd;
-            });
+            rollForCleaner();
         }
     }
 
-    /** Whether the cleaner needs space from a rolled segment that awaits its flush. */
+    /** Rolls if the active segment's first batch is older than {@code max.compaction.lag.ms}. */
+    public void rollIfOverdue(long nowMs) {
+        var rules = config.compaction();
+        var active = segments.active();
+        if (rules.hasMaxLag() && active.sizeBytes() > 0 && active.spans(rules.lagMsMax(), nowMs)) {
+            rollForCleaner();
+        }
+    }
+
+    private void rollForCleaner() {
+        checkWritable();
+        storage.health().runOrFail(() -> {
+            DirectoryHealth.runIfSpace(this::roll);
+            view = newView();
+            return logEnd;
+        });
+    }
+
+    /** Whether the cleaner needs a rolled segment that awaits its flush, for space or by a deadline. */
     public boolean blocksCleaning() {
-        return !indexFiles.isEmpty() && shareRetention.excessBytes() > 0;
+        return !indexFiles.isEmpty()
+                && (shareRetention.excessBytes() > 0 || config.compaction().hasMaxLag());
     }
 
     /** Any thread. */
@@ -254,8 +268,9 @@ public final class PartitionLog {
     }
 
     private void roll() {
-        indexFiles.onRoll(segments.active(), epochs, producers);
-        segments.roll(logEnd);
+        var rolled = segments.active();
+        segments.roll(logEnd); // first, so that attempts on a full disk queue no index files
+        indexFiles.onRoll(rolled, epochs, producers);
     }
 
     /** Throws {@link DiskException} if the log directory is offline. */

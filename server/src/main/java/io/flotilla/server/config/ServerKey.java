@@ -395,7 +395,7 @@ public enum ServerKey {
             "log.cleaner.max.compaction.lag.ms",
             "9223372036854775807",
             ValueCheck.between(1, Long.MAX_VALUE),
-            "time after which rolled segments are compacted regardless of the dirty ratio"),
+            "time after which records are compacted regardless of the dirty ratio"),
     LOG_CLEANER_DELETE_RETENTION_MS(
             "log.cleaner.delete.retention.ms",
             "86400000",

@@ -65,6 +65,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -151,6 +152,22 @@ public final class Partition implements FollowerPartition {
     private void registerListeners(PartitionLog log) {
         log.onCorruption(found -> checkForCorruption(found.offset()));
         log.compaction().onReady(() -> execute(() -> guard(log::installCleanedSegments)));
+        var queued = new AtomicBoolean(); // so that checks do not pile up behind a stalled disk
+        log.compaction().onLagCheck(() -> {
+            if (!queued.getAndSet(true)) {
+                dispatch(current -> {
+                    queued.set(false);
+                    rollIfOverdue();
+                });
+            }
+        });
+    }
+
+    private void rollIfOverdue() {
+        if (!isTerminated() && log().corruption() == null) {
+            log().rollIfOverdue(context.services().clock().expiryMs());
+            context.markDirty();
+        }
     }
 
     public PartitionId id() {

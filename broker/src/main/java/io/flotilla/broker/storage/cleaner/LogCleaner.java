@@ -38,6 +38,9 @@ public final class LogCleaner {
     /** A ranking visits every log, so it serves all the cleanings that start within this time. */
     private static final long RANKING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** Busy logs can keep a round from ending, so it looks for overdue active segments again after this time. */
+    private static final long LAG_CHECK_NANOS = TimeUnit.SECONDS.toNanos(15);
+
     private final List<LogDirectory> directories;
     private final CleanerTask.Limits limits;
     private final CleanerThrottler throttler;
@@ -71,10 +74,16 @@ public final class LogCleaner {
 
     /** Cleans until no log is due, and returns the number of cleanings that made progress. */
     public int cleanDirtyLogs() {
+        requestLagChecks();
+        long checkedNanos = clock.nanos();
         var tried = new HashSet<PartitionId>();
         int done = 0;
         for (var due = rank(tried); !due.isEmpty(); due = rank(tried)) {
             long rankedNanos = clock.nanos();
+            if (rankedNanos - checkedNanos >= LAG_CHECK_NANOS) {
+                requestLagChecks();
+                checkedNanos = rankedNanos;
+            }
             for (var each : due) {
                 done += cleanIfDue(each, tried) ? 1 : 0;
                 if (clock.nanos() - rankedNanos >= RANKING_NANOS || !throttler.acquire(0)) {
@@ -83,6 +92,12 @@ public final class LogCleaner {
             }
         }
         return done;
+    }
+
+    private void requestLagChecks() {
+        for (var directory : directories) {
+            directory.openLogs().values().forEach(log -> log.compaction().requestLagCheck());
+        }
     }
 
     private boolean cleanIfDue(LogToClean ranked, Set<PartitionId> tried) {

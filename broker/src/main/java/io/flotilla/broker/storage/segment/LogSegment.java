@@ -432,8 +432,8 @@ public final class LogSegment {
         }
     }
 
-    /** Whether the first batch is more than {@code limitMs} older than {@code newestMs}. */
-    private boolean spans(long limitMs, long newestMs) {
+    /** Whether the first batch is more than {@code limitMs} older than {@code newestMs}. Loop only; not if empty. */
+    public boolean spans(long limitMs, long newestMs) {
         if (firstMs == NO_TIMESTAMP) {
             var cursor = new BatchCursor(file(), 0, sizeBytes);
             firstMs = cursor.advance() ? timeOf(cursor.batch()) : newestMs;

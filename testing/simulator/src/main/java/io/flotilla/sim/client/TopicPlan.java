@@ -69,6 +69,9 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
         if (isCompacted(name)) {
             configs.put(TopicConfigKey.CLEANUP_POLICY.key(), "compact");
             configs.put(TopicConfigKey.MIN_CLEANABLE_DIRTY_RATIO.key(), "0.1");
+            if (partitions > 1) { // in some runs, so that replicas also roll without an append
+                configs.put(TopicConfigKey.MAX_COMPACTION_LAG_MS.key(), "3000");
+            }
         }
         if (equals(DEAD_LETTERS)) {
             configs.put("errors.deadletterqueue.group.enable", "true");

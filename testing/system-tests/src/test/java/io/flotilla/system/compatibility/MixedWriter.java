@@ -88,7 +88,7 @@ final class MixedWriter implements AutoCloseable {
     List<Written> awaitCompaction() {
         List<Written> log = written();
         Await.until("the log is compacted", Duration.ofMinutes(2), () -> {
-            writeUniqueKeys(); // only an append rolls the segment
+            writeUniqueKeys(); // in released versions, only an append rolls the segment
             return JavaClientReader.read(bootstrapServers, topic, 0, log.size() - 1).stream()
                             .filter(record -> RecordText.offset(record) < log.size())
                             .count()
