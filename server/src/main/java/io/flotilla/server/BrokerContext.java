@@ -10,6 +10,7 @@ import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.broker.membership.registration.ProducerIds;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
+import io.flotilla.broker.peer.GrpcRelay;
 import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
@@ -47,6 +48,8 @@ public final class BrokerContext {
     /** Separate connections, so that no other call waits behind replicated batches. */
     final GrpcChannels replicaChannels;
 
+    final GrpcChannels relayChannels;
+    final GrpcRelay relay;
     final KnownVoters voters;
     final GrpcControllerClient controller;
     final GrpcPeerClient peers;
@@ -71,7 +74,9 @@ public final class BrokerContext {
         this.traffic = new BrokerTraffic(clock);
         this.budget = new MemoryBudget(
                 config.network().effectiveMemoryBytes(), config.network().stallMs(), clock);
-        this.channels = new GrpcChannels(ports.channels());
+        this.relayChannels = new GrpcChannels(ports.channels());
+        this.relay = new GrpcRelay(config.nodeId(), relayChannels, image, ports.lookups());
+        this.channels = new GrpcChannels(ports.channels(), relay);
         this.replicaChannels = new GrpcChannels(ports.channels());
         Endpoint internal = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
         this.voters = new KnownVoters(
@@ -92,9 +97,13 @@ public final class BrokerContext {
     /** @param own the services that calls to this broker reach, in process */
     GrpcChannels newChannels(Supplier<List<ServerServiceDefinition>> own) {
         Endpoint self = config.listeners().advertised().get(BrokerRegistration.INTERNAL_LISTENER);
-        return new GrpcChannels(endpoint -> endpoint.equals(self)
-                ? ports.loopback().apply(own.get())
-                : ports.channels().apply(endpoint));
+        var created = new GrpcChannels(
+                endpoint -> endpoint.equals(self)
+                        ? ports.loopback().apply(own.get())
+                        : ports.channels().apply(endpoint),
+                relay);
+        relay.onLinkFailed(created::abortCallsTo);
+        return created;
     }
 
     public BrokerClock clock() {

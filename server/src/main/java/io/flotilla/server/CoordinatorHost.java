@@ -43,6 +43,8 @@ final class CoordinatorHost implements MetadataListener {
 
     CoordinatorHost(BrokerContext base) {
         this.base = base;
+        services.add(base.relay.service());
+        channels.add(base.relayChannels);
     }
 
     /** Runs a coordinator for the partitions of the topic that this broker leads. */
@@ -140,6 +142,8 @@ final class CoordinatorHost implements MetadataListener {
 
     @Override
     public void onChange(MetadataChange change) {
+        base.relayChannels.abortCallsToFenced(
+                change.before().brokers(), change.after().brokers(), base.config.nodeId());
         for (Hosted<?> hosted : coordinators) {
             hosted.coordinator.onChange(change);
             hosted.topicGrower.onChange(change);

@@ -3,6 +3,7 @@ package io.flotilla.broker.peer;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.BrokersImage;
+import io.grpc.Channel;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -24,11 +26,29 @@ public final class GrpcChannels implements AutoCloseable {
 
     private final Function<Endpoint, ManagedChannel> factory;
     private final Map<Endpoint, ManagedChannel> channels = new LinkedHashMap<>(16, 0.75f, true);
+    private final @Nullable GrpcRelay relay;
     private boolean closed;
 
     /** @param factory opens a channel without blocking; an in-process one for a node in this process */
     public GrpcChannels(Function<Endpoint, ManagedChannel> factory) {
+        this(factory, null);
+    }
+
+    public GrpcChannels(Function<Endpoint, ManagedChannel> factory, @Nullable GrpcRelay relay) {
         this.factory = factory;
+        this.relay = relay;
+    }
+
+    /** A channel through a third broker, while the link to the endpoint has failed. */
+    public Optional<Channel> relayedTo(Endpoint endpoint) {
+        return relay == null ? Optional.empty() : relay.channelTo(endpoint);
+    }
+
+    /** Starts checking whether the link to the endpoint has failed. */
+    public void suspectLink(Endpoint endpoint) {
+        if (relay != null) {
+            relay.suspect(endpoint);
+        }
     }
 
     /** The channel to an endpoint; after {@link #close} one on which every call fails. */
@@ -88,9 +108,14 @@ public final class GrpcChannels implements AutoCloseable {
                     && after.broker(broker.brokerId())
                             .map(BrokerRegistration::fenced)
                             .orElse(true)) {
-                before.internalEndpoint(broker.brokerId()).map(this::remove).ifPresent(ManagedChannel::shutdownNow);
+                before.internalEndpoint(broker.brokerId()).ifPresent(this::abortCallsTo);
             }
         }
+    }
+
+    /** Closes the endpoint's channel, and fails its calls. */
+    public void abortCallsTo(Endpoint endpoint) {
+        Optional.ofNullable(remove(endpoint)).ifPresent(ManagedChannel::shutdownNow);
     }
 
     private synchronized @Nullable ManagedChannel remove(Endpoint endpoint) {

@@ -11,7 +11,9 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -26,7 +28,8 @@ import java.util.function.Supplier;
 
 /**
  * Calls any method on the internal listener of any broker, including this one, and sets the request's
- * {@code cluster_id} if it has one. Thread-safe; does not own the channels.
+ * {@code cluster_id} if it has one. If the link has failed, all calls but probes take a {@link GrpcRelay}. Thread-safe;
+ * does not own the channels.
  *
  * @param image the applied metadata
  */
@@ -51,9 +54,12 @@ public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> imag
                 return CompletableFuture.failedFuture(unavailable(brokerId).exception());
             }
             var observer = new Observer<>(endpoint, channels, isLast, onEarlier);
+            Channel channel = ProbeServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                    ? observer.channel
+                    : channels.relayedTo(endpoint).orElse(observer.channel);
             // In the root context, so that the end of the client call that this thread is serving does not cancel it.
             Context.ROOT.run(() -> {
-                var call = observer.channel.newCall(
+                var call = channel.newCall(
                         method,
                         CallOptions.DEFAULT
                                 .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
@@ -136,7 +142,11 @@ public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> imag
         public void onError(Throwable failure) {
             failed = true;
             channels.failed(endpoint, channel, failure);
-            result.completeExceptionally(StatusErrors.ofFailure(failure).exception());
+            FlotillaError error = StatusErrors.ofFailure(failure);
+            if (error.code() == ErrorCode.REQUEST_TIMED_OUT) { // also a failure to connect
+                channels.suspectLink(endpoint);
+            }
+            result.completeExceptionally(error.exception());
         }
 
         @Override

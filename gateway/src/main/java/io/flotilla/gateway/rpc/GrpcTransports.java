@@ -55,7 +55,7 @@ public record GrpcTransports(
 
     @Override
     public ProduceTransport produce(CallContext caller, Executor loop) {
-        var remote = new GrpcProduceTransport(new CallerChannels(channels, caller, UnaryOperator.identity()), loop);
+        var remote = new GrpcProduceTransport(new ProduceChannels(channels, caller), loop);
         return new LocalProduceTransport(self, path, messages, caller, loop, remote);
     }
 
@@ -111,6 +111,21 @@ public record GrpcTransports(
                 .flatMap(location ->
                         image.get().brokers().internalEndpoint(location.state().leader()))
                 .orElse(self);
+    }
+
+    /** Writes are relayed around a failed link, because dead letters have no client that could move. */
+    private record ProduceChannels(GrpcChannels shared, CallContext caller) implements BrokerChannels {
+        @Override
+        public Channel to(Endpoint broker) {
+            Channel channel = shared.relayedTo(broker).orElseGet(() -> shared.to(broker));
+            return ClientInterceptors.intercept(channel, new ForwardingInterceptor(caller, broker));
+        }
+
+        @Override
+        public void discardUnlessReady(Endpoint broker) {
+            shared.discardIfFailed(broker);
+            shared.suspectLink(broker);
+        }
     }
 
     private record CallerChannels(GrpcChannels shared, CallContext caller, UnaryOperator<Endpoint> route)
