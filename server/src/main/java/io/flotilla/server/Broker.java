@@ -121,7 +121,12 @@ public final class Broker {
                 new HealthReporter(probes, logs, () -> engine.fetcher().unreachableBrokers(sessionNanos));
         this.lifecycle = new BrokerLifecycle(
                 new BrokerLifecycle.Ports(
-                        base.ports.control(), base.clock, base.controller, engine.replicas(), base.applied, health),
+                        base.ports.control(),
+                        base.ports.clock(),
+                        base.controller,
+                        engine.replicas(),
+                        base.applied,
+                        health),
                 registration(base, logs),
                 lifecycleSettings(config),
                 reason -> onRejected(reason, logs, onFatal, onUnregistered));
@@ -195,7 +200,9 @@ public final class Broker {
 
     private static LifecycleSettings lifecycleSettings(NodeConfig config) {
         return LifecycleSettings.of(
-                config.replication().heartbeatIntervalMs(), config.replication().sessionTimeoutMs());
+                config.replication().heartbeatIntervalMs(),
+                config.replication().sessionTimeoutMs(),
+                config.replication().probeTimeoutMs());
     }
 
     /** Starts following the metadata and registers with the controller. The logs must be recovered. */
@@ -210,8 +217,11 @@ public final class Broker {
                 base.ports.metadataLoop(), id -> isolation.isControllerLost() && isolation.isCutOffFrom(id));
         // After a session timeout, the local leaders decide for themselves what they can serve (R13).
         int self = base.config.nodeId();
-        services.cutOff.start(() -> base.calls.failUnreachable(target -> target.broker() != self
-                || (!isolation.isControllerSilent() && target.hasInSyncFollowers(base.image.get()))));
+        services.cutOff.start(() -> {
+            lifecycle.onCutOff();
+            base.calls.failUnreachable(target -> target.broker() != self
+                    || (!isolation.isControllerSilent() && target.hasInSyncFollowers(base.image.get())));
+        });
     }
 
     /** Stops the coordinators and the partitions; completes when they no longer use the logs. */

@@ -47,6 +47,12 @@ final class BrokerIncarnation implements LastContactTimes, MetadataListener {
     }
 
     @Override
+    public long confirmedGeneration() {
+        BrokerLifecycle attached = lifecycle;
+        return attached == null ? UNCONFIRMED : attached.confirmedGeneration();
+    }
+
+    @Override
     public void onChange(MetadataChange change) {
         BrokerLifecycle attached = lifecycle;
         if (attached != null) {

@@ -45,6 +45,7 @@ public final class BrokerLifecycle {
     private final LifecycleSettings settings;
     private final LifecycleEvents events;
     private final HeartbeatSession session;
+    private final LeadershipMonitor leadership;
     private final CompletableFuture<Registered> registered = new CompletableFuture<>();
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Boolean> mayStop = new CompletableFuture<>();
@@ -59,6 +60,7 @@ public final class BrokerLifecycle {
     private @Nullable Registered accepted;
     private volatile boolean fenced = true;
     private volatile long controllerRevision;
+    private volatile long heardAtNanos;
     private boolean draining;
     private boolean wantShutdown;
     private boolean stopped;
@@ -67,6 +69,7 @@ public final class BrokerLifecycle {
      * The lifecycle's dependencies.
      *
      * @param loop its thread, which need not be the metadata follower's
+     * @param clock the raw system clock, whose jump reveals that the machine was suspended
      */
     public record Ports(
             ControlLoop loop,
@@ -83,6 +86,13 @@ public final class BrokerLifecycle {
         this.settings = settings;
         this.events = events;
         this.backoff = new Backoff(settings.backoff());
+        this.heardAtNanos = ports.clock().nanos();
+        this.leadership = new LeadershipMonitor(
+                ports.loop(),
+                ports.clock(),
+                ports.metadata(),
+                settings,
+                () -> ports.controller().barrier(brokerEpoch()));
         this.session = new HeartbeatSession(
                 ports.loop(), ports.clock(), ports.controller(), settings, new HeartbeatSession.Handler() {
                     @Override
@@ -137,10 +147,20 @@ public final class BrokerLifecycle {
 
     /**
      * When the controller last accepted a heartbeat, initially the time of construction. Leaders use it to detect that
-     * they are isolated (R13). Any thread.
+     * they are isolated (R13), so after a fencing, responses count only once the metadata shows it. Any thread.
      */
     public long controllerHeardAtNanos() {
-        return session.heardAtNanos();
+        return heardAtNanos;
+    }
+
+    /** See {@link io.flotilla.broker.replication.isr.LastContactTimes#confirmedGeneration}. Any thread. */
+    public long confirmedGeneration() {
+        return leadership.confirmedGeneration();
+    }
+
+    /** No other node has reached this broker for longer than the probe timeout. Any thread. */
+    public void onCutOff() {
+        ports.loop().execute(leadership::onCutOff);
     }
 
     /** Sends a heartbeat immediately to report the replicas of a failed log directory. Any thread. */
@@ -226,6 +246,7 @@ public final class BrokerLifecycle {
         ports.logs().recordBrokerEpoch(now.brokerEpoch());
         accepted = now;
         session.start();
+        leadership.start();
         registered.complete(now);
     }
 
@@ -314,6 +335,10 @@ public final class BrokerLifecycle {
             return;
         }
         controllerRevision = result.revision();
+        leadership.onHeartbeat(result);
+        if (!leadership.isBehindFencing()) {
+            heardAtNanos = session.heardAtNanos();
+        }
         if (fenced != result.fenced()) {
             fenced = result.fenced();
             LOG.info("broker {} is {}", registration.brokerId(), fenced ? "fenced" : "serving");
@@ -370,6 +395,7 @@ public final class BrokerLifecycle {
         stopped = true;
         fenced = true;
         session.stop();
+        leadership.stop();
         mayStop.complete(false);
     }
 }

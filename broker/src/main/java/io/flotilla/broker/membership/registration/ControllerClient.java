@@ -25,6 +25,9 @@ public interface ControllerClient {
     /** Returns one result per proposal, in order: its error, or empty if it was accepted. */
     CompletionStage<List<Optional<FlotillaError>>> propose(long brokerEpoch, List<Proposal> proposals);
 
+    /** Commits a command that changes nothing, and returns a revision that includes every earlier command. */
+    CompletionStage<Long> barrier(long brokerEpoch);
+
     CompletionStage<ProducerIdBlock> allocateProducerIds(long brokerEpoch);
 
     HeartbeatStream openHeartbeats(HeartbeatSink sink);

@@ -80,6 +80,16 @@ public final class GrpcControllerClient implements ControllerClient {
         return results;
     }
 
+    /** An AlterPartition request without proposals, which controllers of every version commit. */
+    @Override
+    public CompletionStage<Long> barrier(long brokerEpoch) {
+        return attempt(
+                timeoutMs,
+                stub -> stub.alterPartition(GrpcControllerMessages.proposals(brokerId, brokerEpoch, List.of())),
+                response -> response.hasError() ? Optional.of(response.getError()) : Optional.empty(),
+                AlterPartitionResponse::getRevision);
+    }
+
     @Override
     public CompletionStage<ProducerIdBlock> allocateProducerIds(long brokerEpoch) {
         return attempt(

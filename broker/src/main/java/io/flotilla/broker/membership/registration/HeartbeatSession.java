@@ -36,7 +36,7 @@ final class HeartbeatSession {
     private long generation;
 
     private long openedAtNanos;
-    private volatile long heardAtNanos;
+    private long heardAtNanos;
     private boolean stopped;
 
     /** Builds the heartbeats and handles their responses, on the loop. */
@@ -73,7 +73,7 @@ final class HeartbeatSession {
         drop();
     }
 
-    /** When the controller last accepted a heartbeat; any thread. */
+    /** When the controller last accepted a heartbeat. */
     long heardAtNanos() {
         return heardAtNanos;
     }

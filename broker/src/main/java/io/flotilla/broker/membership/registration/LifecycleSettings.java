@@ -7,6 +7,8 @@ import io.flotilla.model.retry.Backoff;
  *
  * @param heartbeatNanos the heartbeat interval (broker.heartbeat.interval.ms)
  * @param silenceNanosMax a heartbeat stream without a response for this long is closed
+ * @param sessionNanos broker.session.timeout.ms
+ * @param pauseNanosMax after a pause this long, the broker may have been fenced
  * @param duplicateNanosMax how long to retry while another incarnation with this broker id is registered
  * @param drainNanosMax how long a controlled shutdown waits for leaders to drain before it calls the controller
  * @param shutdownNanosMax the total timeout of a controlled shutdown
@@ -15,6 +17,8 @@ import io.flotilla.model.retry.Backoff;
 public record LifecycleSettings(
         long heartbeatNanos,
         long silenceNanosMax,
+        long sessionNanos,
+        long pauseNanosMax,
         long duplicateNanosMax,
         long drainNanosMax,
         long shutdownNanosMax,
@@ -40,11 +44,19 @@ public record LifecycleSettings(
         return Math.min(4 * silenceNanosMax, shutdownNanosMax);
     }
 
-    /** An idle timeout of a third of the session or three heartbeats, whichever is longer; 30 s for a shutdown. */
-    public static LifecycleSettings of(long heartbeatMs, long sessionMs) {
+    /**
+     * An idle timeout of a third of the session or three heartbeats, whichever is longer; 30 s for a shutdown. A pause
+     * counts from half of the shortest one that the controller fences, which leaves the other half for network delays.
+     *
+     * @param probeTimeoutMs 0 if only the session timeout applies
+     */
+    public static LifecycleSettings of(long heartbeatMs, long sessionMs, long probeTimeoutMs) {
+        long fencedAfterMs = Math.min(sessionMs - heartbeatMs, probeTimeoutMs > 0 ? probeTimeoutMs : sessionMs);
         return new LifecycleSettings(
                 heartbeatMs * MS,
                 Math.max(sessionMs / 3, heartbeatMs * 3) * MS,
+                sessionMs * MS,
+                fencedAfterMs * MS / 2,
                 10 * sessionMs * MS,
                 1_500 * MS,
                 30_000 * MS,

@@ -248,6 +248,11 @@ public final class LeaderState {
         return guard.status(nowNanos, contacts, committed, followers);
     }
 
+    /** Whether another broker has shown a newer leader epoch. */
+    public boolean isDeposed() {
+        return guard.fenced();
+    }
+
     /** Starts a confirmation round for an end-offset query (R15). Later responses to followers carry the round. */
     public long startReadRound(long nowNanos) {
         endGracePeriod(nowNanos);

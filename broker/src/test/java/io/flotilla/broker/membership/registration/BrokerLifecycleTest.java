@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.metadata.MetadataStage;
 import io.flotilla.broker.membership.registration.ControllerClient.Heartbeat;
+import io.flotilla.broker.membership.registration.ControllerClient.HeartbeatResult;
 import io.flotilla.broker.membership.registration.ControllerClient.Registered;
 import io.flotilla.broker.membership.registration.ControllerClient.Registration;
 import io.flotilla.broker.replication.replica.LocalLogs.DirectoryMark;
@@ -77,6 +78,8 @@ class BrokerLifecycleTest {
             new LifecycleSettings(
                     HEARTBEAT_MS * MS,
                     SILENCE_MS * MS,
+                    3_000 * MS,
+                    400 * MS,
                     30_000 * MS,
                     DRAIN_MS_MAX * MS,
                     SHUTDOWN_MS_MAX * MS,
@@ -413,6 +416,23 @@ class BrokerLifecycleTest {
         loop.run();
 
         assertThat(approved).isCompletedWithValue(false);
+    }
+
+    @Test
+    void responsesAfterAFencingAreNoContactUntilTheMetadataShowsIt() {
+        serve();
+        long heardAtNanos = lifecycle.controllerHeardAtNanos();
+        MetadataImage fencing =
+                change(metadata.applied().image(), orders(led(2, 3, 3))).after();
+
+        loop.pass(HEARTBEAT_MS);
+        controller.stream().sink.onResponse(new HeartbeatResult(true, false, fencing.revision(), 0, Optional.empty()));
+        controller.stream().responds(false, false);
+        loop.run();
+        assertThat(lifecycle.controllerHeardAtNanos()).isEqualTo(heardAtNanos);
+
+        apply(fencing);
+        assertThat(lifecycle.controllerHeardAtNanos()).isEqualTo(loop.nanos());
     }
 
     @Test

@@ -15,6 +15,7 @@ final class ScriptedController implements ControllerClient {
     final List<List<Proposal>> proposals = new ArrayList<>();
     final List<CompletableFuture<List<Optional<FlotillaError>>>> proposalResults = new ArrayList<>();
     final List<CompletableFuture<ProducerIdBlock>> blocks = new ArrayList<>();
+    final List<CompletableFuture<Long>> barriers = new ArrayList<>();
     final List<Opened> streams = new ArrayList<>();
     Endpoint active = new Endpoint("node1", 9093);
 
@@ -74,6 +75,11 @@ final class ScriptedController implements ControllerClient {
     public CompletionStage<List<Optional<FlotillaError>>> propose(long brokerEpoch, List<Proposal> batch) {
         proposals.add(batch);
         return pendingCall(proposalResults);
+    }
+
+    @Override
+    public CompletionStage<Long> barrier(long brokerEpoch) {
+        return pendingCall(barriers);
     }
 
     @Override

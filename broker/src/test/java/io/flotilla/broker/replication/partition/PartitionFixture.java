@@ -89,6 +89,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     final Flusher flusher;
     final DirectorySpace space;
     Consumer<TieredLeader> tiering = leader -> {};
+    long generation;
     private final ArrayDeque<Runnable> syncs = new ArrayDeque<>();
     private final ArrayDeque<Runnable> logFiles = new ArrayDeque<>();
     private boolean syncsHeld;
@@ -452,6 +453,11 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
 
     PartitionStatus status() {
         return partition.status();
+    }
+
+    @Override
+    public long confirmedGeneration() {
+        return generation;
     }
 
     @Override

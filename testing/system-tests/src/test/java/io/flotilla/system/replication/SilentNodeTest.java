@@ -2,12 +2,14 @@ package io.flotilla.system.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -37,22 +39,13 @@ class SilentNodeTest {
         CLUSTER.awaitFullIsr();
         try (AckedLoad load = AckedLoad.on(CLUSTER, topic).atMost(RECORDS)) {
             load.awaitMore(RECORDS);
-            Await.until(
-                    "every voter has a short timeout",
-                    TIMEOUT,
-                    () -> IntStream.rangeClosed(1, NODES)
-                            .allMatch(node ->
-                                    Scrape.of(CLUSTER.http(node)).value("flotilla_broker_probe_timeout_seconds") < 3));
+            awaitShortTimeouts();
             int controller = CLUSTER.admin().describeQuorum().leaderId();
             int victim = isController ? controller : controller % NODES + 1;
 
             CLUSTER.node(victim).freeze();
             try {
-                Await.until(
-                        "the node is fenced",
-                        TIMEOUT,
-                        () -> CLUSTER.admin().describeCluster().brokers().stream()
-                                .anyMatch(broker -> broker.id() == victim && broker.fenced()));
+                awaitFenced(victim);
                 load.awaitMore(RECORDS);
             } finally {
                 CLUSTER.node(victim).thaw();
@@ -66,5 +59,50 @@ class SilentNodeTest {
                             assertThat(decision.cause()).contains("broker " + victim, "broker.probe.timeout.ms"));
             load.verify().assertNoFailures().assertIntact();
         }
+    }
+
+    @ParameterizedTest(name = "the active controller: {0}")
+    @ValueSource(booleans = {true, false})
+    void replacedLeaderLosesNoRecordWithAcksOneWhenItContinues(boolean isController) {
+        String topic = "acks-one-" + isController;
+        CLUSTER.awaitFullIsr();
+        int controller = CLUSTER.admin().describeQuorum().leaderId();
+        int victim = isController ? controller : controller % NODES + 1;
+        List<Integer> replicas = List.of(victim, victim % NODES + 1, (victim + 1) % NODES + 1);
+        CLUSTER.createTopic(new NewTopic(topic, 0, 0, Map.of("durability", "replicated"), Map.of(0, replicas)));
+        try (var load = new LeaderAckLoad(CLUSTER, topic, victim)) {
+            load.send(RECORDS);
+            load.assertNoneLost();
+            awaitShortTimeouts();
+
+            CLUSTER.node(victim).freeze();
+            try {
+                load.send(RECORDS);
+                awaitFenced(victim);
+            } finally {
+                CLUSTER.node(victim).thaw();
+            }
+
+            load.send(RECORDS);
+            load.assertNoneLost();
+        }
+        CLUSTER.awaitFullIsr();
+    }
+
+    private static void awaitShortTimeouts() {
+        Await.until(
+                "every voter has a short timeout",
+                TIMEOUT,
+                () -> IntStream.rangeClosed(1, NODES)
+                        .allMatch(node ->
+                                Scrape.of(CLUSTER.http(node)).value("flotilla_broker_probe_timeout_seconds") < 3));
+    }
+
+    private static void awaitFenced(int victim) {
+        Await.until(
+                "the node is fenced",
+                TIMEOUT,
+                () -> CLUSTER.admin().describeCluster().brokers().stream()
+                        .anyMatch(broker -> broker.id() == victim && broker.fenced()));
     }
 }

@@ -83,6 +83,11 @@ public final class LeaderReplica implements ReplicaRole {
     private final LeaderTransactions transactions;
     private final MarkerCleanup markerCleanup;
 
+    /** The broker's latest confirmed generation whose role changes this leader has outlasted (R22). */
+    private long generation;
+
+    private boolean adoptingGeneration;
+
     public LeaderReplica(PartitionContext context, LeaderState state) {
         this.context = context;
         this.state = state;
@@ -819,6 +824,9 @@ public final class LeaderReplica implements ReplicaRole {
 
     @Override
     public boolean onTick(long nowNanos) {
+        if (acks.hasLeaderAcksUpTo(state.ownReported())) { // no event tells a partition of a confirmation
+            context.markDirty();
+        }
         acks.expire(nowNanos);
         transactions.onTick(nowNanos);
         if ((!acks.isEmpty() || !fetches.isEmpty()) && isIsolated()) {
@@ -841,7 +849,24 @@ public final class LeaderReplica implements ReplicaRole {
     private void completeAcks() {
         // Publish first, so that a fetch sent after an acknowledgement finds the records.
         context.publisher().publish(context.log(), state.highWatermark(), state.leaderEpoch());
-        acks.complete(state.ownReported(), state.highWatermark());
+        long stored = state.ownReported();
+        boolean alone = acks.hasLeaderAcksUpTo(stored) && mayAcknowledgeAlone();
+        acks.complete(alone ? stored : Math.min(stored, state.highWatermark()), state.highWatermark());
+    }
+
+    /** R22. Checked at the acknowledgement, because a pause can begin after any check that precedes the append. */
+    private boolean mayAcknowledgeAlone() {
+        long confirmed = context.services().contacts().confirmedGeneration();
+        if (confirmed > generation && !adoptingGeneration) {
+            // The metadata that the broker has applied may end this epoch in a task that is still queued.
+            adoptingGeneration = true;
+            context.execute(() -> {
+                adoptingGeneration = false;
+                generation = confirmed;
+                context.markDirty();
+            });
+        }
+        return confirmed == generation && !state.isDeposed();
     }
 
     private boolean needsTicks() {

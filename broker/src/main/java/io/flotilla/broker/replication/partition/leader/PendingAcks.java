@@ -73,6 +73,12 @@ final class PendingAcks {
         firstDeadlineNanos = Math.min(firstDeadlineNanos, deadlineNanos);
     }
 
+    /** Whether an append with acks=1 ends at or below the offset. */
+    boolean hasLeaderAcksUpTo(long offset) {
+        Pending first = forLeader.peek();
+        return first != null && first.endOffset() <= offset;
+    }
+
     /** Acknowledges the appends that these offsets cover. */
     void complete(long ownReported, long highWatermark) {
         complete(forLeader, ownReported);

@@ -4,7 +4,7 @@ package io.flotilla.broker.replication.partition.request;
 public enum Acks {
     /** Never. */
     NONE,
-    /** When the leader has stored it at the topic's durability. */
+    /** When the leader has stored it at the topic's durability; as ALL while it may have been replaced (R22). */
     LEADER,
     /** When the high watermark has passed it: every in-sync replica holds it at the topic's durability. */
     ALL
