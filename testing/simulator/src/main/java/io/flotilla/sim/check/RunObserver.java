@@ -10,6 +10,12 @@ public interface RunObserver {
     /** A producer received an acknowledgement. */
     default void acked(PartitionId partition, AckedRecord record) {}
 
+    /** A producer received an acknowledgement for acks=1. */
+    default void ackedByLeader(PartitionId partition, LeaderAck ack) {}
+
+    /** A node's process is paused until this time, or the end of its pause has moved there. */
+    default void paused(int node, long untilNanos) {}
+
     /**
      * A consumer received a record.
      *

@@ -29,7 +29,7 @@ import java.util.TreeSet;
  * A simulated application that writes numbered records in bursts, through the real idempotent producer with acks=all.
  */
 public final class SimulatedProducer {
-    private static final long VALUES_MAX = 1L << 32;
+    static final long VALUES_MAX = 1L << 32;
     private static final int BUFFER_BYTES = 1 << 20;
     private static final long RETRY_NANOS = 100 * World.MS;
     private static final long TOPIC_WAIT_MS = 60_000;

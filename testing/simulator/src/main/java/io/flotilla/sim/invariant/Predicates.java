@@ -27,6 +27,7 @@ public final class Predicates {
                 new EpochHistory(),
                 new ProducerState(),
                 new NoAckedLost(cluster),
+                new NoStaleAck(cluster),
                 new ConsistentRead(cluster),
                 new EndOffsetCurrent(cluster));
     }

@@ -192,14 +192,16 @@ public final class Node implements NodeView {
         if (present != null) {
             say("is frozen");
             present.process().freeze(nanos);
+            env.watch().observer().paused(id, present.process().frozenUntilNanos());
         }
     }
 
     /** Resumes a paused process. */
     public void thaw() {
         NodeWiring present = run;
-        if (present != null) {
+        if (present != null && present.process().isFrozen()) {
             present.process().thaw();
+            env.watch().observer().paused(id, present.process().frozenUntilNanos());
         }
     }
 

@@ -3,6 +3,7 @@ package io.flotilla.sim.run;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.client.LeaderAckProducer;
 import io.flotilla.sim.client.Operator;
 import io.flotilla.sim.client.SimulatedConsumer;
 import io.flotilla.sim.client.SimulatedProducer;
@@ -27,6 +28,7 @@ final class Clients {
 
     private final ClientContext context;
     private final List<SimulatedProducer> writers = new ArrayList<>();
+    private final List<LeaderAckProducer> leaderAckWriters = new ArrayList<>();
     private final List<SimulatedConsumer> readers = new ArrayList<>();
     private final Optional<Groups> groups;
     private final Optional<GatewayClients> gateway;
@@ -68,6 +70,13 @@ final class Clients {
             writers.forEach(SimulatedProducer::slowDown);
         }
         reads(context);
+    }
+
+    /** Adds a producer with acks=1 for each of the first partitions. */
+    void addLeaderAcks(Cluster cluster) {
+        context.names().stream()
+                .limit(WRITERS_MAX)
+                .forEach(name -> leaderAckWriters.add(new LeaderAckProducer(context, cluster, name, nextHost())));
     }
 
     /** Adds the load of a run with remote storage, on a host of its own. */
@@ -137,6 +146,7 @@ final class Clients {
 
     /** Makes each producer, and one new one, write a final record to each of the partitions. */
     void writeFinalRecords(List<PartitionName> names) {
+        leaderAckWriters.forEach(LeaderAckProducer::kill);
         writers.add(new SimulatedProducer(context, nextHost()));
         writers.forEach(writer -> writer.writeFinalRecords(names));
         gateway.ifPresent(stubs -> stubs.finish(names));

@@ -3,6 +3,7 @@ package io.flotilla.sim.run;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.AckedRecord;
 import io.flotilla.sim.check.Election;
+import io.flotilla.sim.check.LeaderAck;
 import io.flotilla.sim.check.LossBudget;
 import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.check.ReplicaView;
@@ -49,6 +50,11 @@ final class Counts implements RunObserver {
         if (losses.mustKeep(partition)) {
             count(Outcome.GUARANTEED);
         }
+    }
+
+    @Override
+    public void ackedByLeader(PartitionId partition, LeaderAck ack) {
+        count("records acknowledged with acks=1");
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.flotilla.sim.run;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.sim.check.AckedRecord;
 import io.flotilla.sim.check.Election;
+import io.flotilla.sim.check.LeaderAck;
 import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.check.RunObserver;
@@ -25,6 +26,16 @@ final class RunObservers implements RunObserver {
     @Override
     public void acked(PartitionId partition, AckedRecord record) {
         broadcast(observer -> observer.acked(partition, record));
+    }
+
+    @Override
+    public void ackedByLeader(PartitionId partition, LeaderAck ack) {
+        broadcast(observer -> observer.ackedByLeader(partition, ack));
+    }
+
+    @Override
+    public void paused(int node, long untilNanos) {
+        broadcast(observer -> observer.paused(node, untilNanos));
     }
 
     @Override

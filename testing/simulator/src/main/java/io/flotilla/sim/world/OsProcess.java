@@ -70,6 +70,11 @@ public final class OsProcess {
         return alive && world.nowNanos() < frozenUntilNanos;
     }
 
+    /** The end of its latest pause. */
+    public long frozenUntilNanos() {
+        return frozenUntilNanos;
+    }
+
     /** Sets an action to run after each of its tasks. */
     public void afterwards(Runnable action) {
         afterwards = action;
