@@ -24,8 +24,6 @@
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId></dependency>
     <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId></dependency>
-    <!-- MutantsTest compiles mutants of the command line too. -->
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><scope>test</scope></dependency>
     <!-- Runs the tests that catch mutants. -->
     <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>provided</scope></dependency>
   </dependencies>

@@ -16,12 +16,12 @@ import java.util.function.LongSupplier;
 final class MutantRounds {
     private static final long FIRST_ROUND_SEEDS = 4;
 
-    private final List<MutantTrial> trials;
+    private final List<TimedTrial> trials;
     private final int threads;
     private final LongSupplier nanosLeft;
 
     /** @param nanosLeft no further test or seed starts once this is not positive */
-    MutantRounds(List<MutantTrial> trials, int threads, LongSupplier nanosLeft) {
+    MutantRounds(List<TimedTrial> trials, int threads, LongSupplier nanosLeft) {
         this.trials = List.copyOf(trials);
         this.threads = threads;
         this.nanosLeft = nanosLeft;
@@ -32,11 +32,11 @@ final class MutantRounds {
      *
      * @param decided called for each mutant as it is caught or escapes
      */
-    void run(Consumer<MutantTrial> decided) throws InterruptedException {
+    void run(Consumer<TimedTrial> decided) throws InterruptedException {
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try {
             runRound(pool, trials, FIRST_ROUND_SEEDS, decided);
-            List<MutantTrial> left = trials.stream()
+            List<TimedTrial> left = trials.stream()
                     .filter(trial -> trial.result().verdict() == Verdict.UNDECIDED)
                     .toList();
             runRound(pool, left, Long.MAX_VALUE, decided);
@@ -45,10 +45,10 @@ final class MutantRounds {
         }
     }
 
-    private void runRound(ExecutorService pool, List<MutantTrial> left, long seeds, Consumer<MutantTrial> decided)
+    private void runRound(ExecutorService pool, List<TimedTrial> left, long seeds, Consumer<TimedTrial> decided)
             throws InterruptedException {
-        ExecutorCompletionService<MutantTrial> running = new ExecutorCompletionService<>(pool);
-        for (MutantTrial trial : left) {
+        ExecutorCompletionService<TimedTrial> running = new ExecutorCompletionService<>(pool);
+        for (TimedTrial trial : left) {
             running.submit(() -> {
                 trial.run(seeds, () -> nanosLeft.getAsLong() > 0);
                 return trial;
@@ -56,7 +56,7 @@ final class MutantRounds {
         }
         for (int i = 0; i < left.size(); i++) {
             try {
-                MutantTrial trial = running.take().get();
+                TimedTrial trial = running.take().get();
                 if (trial.result().verdict() != Verdict.UNDECIDED) {
                     decided.accept(trial);
                 }

@@ -28,9 +28,11 @@ import picocli.CommandLine.Spec;
         description = "Check that each known bug is caught by its test or by an invariant of the simulator.",
         mixinStandardHelpOptions = true)
 public final class MutantsCommand implements Callable<Integer> {
-    private static final String ROW = "%-38s %-34s %-9s %s%n";
+    private static final String ROW = "%-38s %7s %-34s %-9s %s%n";
     private static final long SEEDS_DEFAULT = 240;
     private static final double NANOS_PER_MINUTE = 60e9;
+
+    private final Clock clock = new SystemClock();
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -84,12 +86,14 @@ public final class MutantsCommand implements Callable<Integer> {
         List<Mutant> mutants = names.isEmpty()
                 ? sources.all()
                 : names.stream().map(sources::named).toList();
-        List<MutantTrial> trials = new ArrayList<>();
+        List<TimedTrial> trials = new ArrayList<>();
         try (MutantCompiler compiler = new MutantCompiler()) {
             for (Mutant mutant : mutants) {
+                long startNanos = clock.nanos();
                 Map<String, byte[]> changed = compiler.compile(mutant.name(), sources.changedFiles(mutant));
                 if (classes == null) {
-                    trials.add(trial(mutant, changed, sources, compiler));
+                    MutantTrial trial = trial(mutant, changed, sources, compiler);
+                    trials.add(new TimedTrial(trial, clock::nanos, clock.nanos() - startNanos));
                 } else {
                     write(classes, changed);
                 }
@@ -100,8 +104,7 @@ public final class MutantsCommand implements Callable<Integer> {
 
     private MutantTrial trial(
             Mutant mutant, Map<String, byte[]> changed, MutantSources sources, MutantCompiler compiler) {
-        boolean hasInvariant = !mutant.predicate().equals("none");
-        if (mutant.test().isEmpty() || (hasInvariant && (simulate || seeds != null || first != null))) {
+        if (mutant.test().isEmpty() || simulate || seeds != null || first != null) {
             LongStream candidates =
                     mutant.seedsFrom(first == null ? 1 : first).limit(seeds == null ? SEEDS_DEFAULT : seeds);
             return new SimulatedTrial(
@@ -122,11 +125,11 @@ public final class MutantsCommand implements Callable<Integer> {
         }
     }
 
-    private int run(List<MutantTrial> trials) throws InterruptedException {
+    private int run(List<TimedTrial> trials) throws InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
-        out.printf(Locale.ROOT, ROW, "mutant", "rule", "verdict", "check");
-        new MutantRounds(trials, threads, limit(new SystemClock())).run(trial -> print(out, trial));
-        List<MutantTrial> undecided = withVerdict(trials, Verdict.UNDECIDED);
+        out.printf(Locale.ROOT, ROW, "mutant", "seconds", "rule", "verdict", "check");
+        new MutantRounds(trials, threads, limit()).run(trial -> print(out, trial));
+        List<TimedTrial> undecided = withVerdict(trials, Verdict.UNDECIDED);
         undecided.forEach(trial -> print(out, trial));
         int caught = withVerdict(trials, Verdict.CAUGHT).size();
         int escaped = withVerdict(trials, Verdict.ESCAPED).size();
@@ -141,22 +144,23 @@ public final class MutantsCommand implements Callable<Integer> {
         return escaped == 0 && caught >= required ? 0 : 1;
     }
 
-    private static List<MutantTrial> withVerdict(List<MutantTrial> trials, Verdict verdict) {
+    private static List<TimedTrial> withVerdict(List<TimedTrial> trials, Verdict verdict) {
         return trials.stream()
                 .filter(trial -> trial.result().verdict() == verdict)
                 .toList();
     }
 
-    private LongSupplier limit(Clock clock) {
+    private LongSupplier limit() {
         long end = minutes == null ? Long.MAX_VALUE : clock.nanos() + (long) (minutes * NANOS_PER_MINUTE);
         return () -> minutes == null ? Long.MAX_VALUE : end - clock.nanos();
     }
 
-    private static void print(PrintWriter out, MutantTrial trial) {
+    private static void print(PrintWriter out, TimedTrial trial) {
         out.printf(
                 Locale.ROOT,
                 ROW,
                 trial.mutant().name(),
+                String.format(Locale.ROOT, "%.1f", trial.seconds()),
                 trial.mutant().rule(),
                 trial.result().verdict(),
                 trial.result().detail());

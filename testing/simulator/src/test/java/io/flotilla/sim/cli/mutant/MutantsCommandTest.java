@@ -72,7 +72,9 @@ class MutantsCommandTest {
         addMutant("overlooks");
 
         assertThat(run()).isEqualTo(1);
-        assertThat(output.toString()).contains("mutants: 2, caught: 1, escaped: 1, undecided: 0");
+        assertThat(output.toString())
+                .contains("mutants: 2, caught: 1, escaped: 1, undecided: 0")
+                .containsPattern("(?m)^asserts +\\d+\\.\\d +none +CAUGHT");
     }
 
     private void addMutant(String test) throws IOException {

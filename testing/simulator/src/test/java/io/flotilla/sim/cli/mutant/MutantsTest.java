@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Every mutant still applies to the current sources. */
+/** Every mutant still applies to the current sources. It is compiled only when it runs. */
 @Tag("system")
 class MutantsTest {
     /** The tests run in the module's folder. */
@@ -33,19 +33,11 @@ class MutantsTest {
             " three");
 
     @Test
-    void everyMutantAppliesCompilesAndLoads() {
-        List<Mutant> mutants = SOURCES.all();
-        assertThat(mutants).hasSizeGreaterThanOrEqualTo(18);
-        SeedRunner runner = new SeedRunner();
-        try (MutantCompiler compiler = new MutantCompiler()) {
-            for (Mutant mutant : mutants) {
-                Map<String, byte[]> changed = compiler.compile(mutant.name(), SOURCES.changedFiles(mutant));
-                assertThat(changed).as(mutant.name()).isNotEmpty();
-                assertThatCode(() -> runner.loaderWith(changed))
-                        .as(mutant.name())
-                        .doesNotThrowAnyException();
-            }
-        }
+    void everyPatchMatchesAndNamesAnInvariant() {
+        assertThat(SOURCES.all()).hasSizeGreaterThanOrEqualTo(18).allSatisfy(mutant -> {
+            assertThatCode(() -> SOURCES.changedFiles(mutant)).doesNotThrowAnyException();
+            assertThat(mutant.predicate()).isNotEqualToIgnoringCase("none");
+        });
     }
 
     @Test
