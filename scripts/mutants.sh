@@ -11,24 +11,24 @@
 #   --threads T  mutants to run in parallel (default: one per processor)
 #   --minutes M  start no test or seed after M minutes; some mutants may stay undecided, but --least (15) must be caught
 #
-# Prints for each mutant the rule that it violates, and the test, or the invariant and seed, that caught it.
+# Prints for each mutant its seconds, the rule that it violates, and the test, or the invariant and seed, that caught it.
 # Exits with 1 if a mutant escaped or too few were caught in time. To trace one: simulate.sh --mutant NAME --seeds 1 --from S --trace
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/lib/simulator.sh
+. "$FLOTILLA_SCRIPTS/lib/simulator.sh"
 
 case "${1:-}" in
   -h | --help) usage_of "$0"; exit 0 ;;
 esac
 require_build
 test_lib=$FLOTILLA_ROOT/testing/simulator/target/flotilla/lib
-JAVA_HOME=$(jdk_home)
-[ -n "$JAVA_HOME" ] || die "compiling mutants requires a JDK 17 or later; no javac found"
-export JAVA_HOME
+prepare_simulator
 # shellcheck disable=SC2046  # a list of options
 exec env FLOTILLA_LOG_LEVEL="${FLOTILLA_LOG_LEVEL:-OFF}" \
   "$(java_command)" -Xmx1500m -XX:ReservedCodeCacheSize=768m -XX:+UseParallelGC -XX:ParallelGCThreads=1 \
   -XX:+UseTransparentHugePages -XX:+EnableDynamicAgentLoading -Djdk.attach.allowAttachSelf=true \
   $(patience 20) \
-  -cp "$FLOTILLA_LIB/*:$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib/*:$test_lib/*" \
+  -cp "$simulator_classpath:$test_lib/*" \
   io.flotilla.chaos.Main mutants --sources "$FLOTILLA_ROOT" "$@"

@@ -3,11 +3,11 @@
 # replication invariants are checked after every event; at the end all faults are healed and the cluster must converge.
 #
 # Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--upgrades]
-#                    [--transactions | --queues | --kv | --jobs | --remote | --features N] [--mutant NAME]
+#                    [--transactions | --queues | --kv | --jobs | --mirror | --remote | --features N] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
 #   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
-#   --from S     first seed (default 1)
+#   --from S     first seed (default 1); at the end of its million, a run continues at the start of that million
 #   --minutes M  start no new seed after M minutes
 #   --threads T  seeds to run in parallel (default: one per core)
 #   --alone      skip the saved seeds (those that failed before in this checkout)
@@ -16,17 +16,21 @@
 #   --queues     run the seeds with share groups, which are those from 1000000; --from S starts at 1000000 + S
 #   --kv         the same for the key-value store, from 2000000
 #   --jobs       the same for a queue with retention, purges and redrives, from 3000000
+#   --mirror     the same for a mirror of another cluster, from 4000000
 #   --remote     the same for tiered topics and checkpoints, from 5000000
-#   --features N  then also run N seeds each of --queues, --jobs, --kv and --remote
+#   --features N  run plain seeds, whatever S is, and then N each of --queues, --kv, --jobs, --mirror and --remote
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved
 #
 # Prints activity counts across seeds (minimum, median, maximum), simulated hours and events per second, and for each failing
 # seed the violation and how to reproduce it. Failing seeds are saved in target/simulation/corpus.txt.
+# A run also fails if a feature of its seeds did nothing.
 # Environment: FLOTILLA_SIM_PATCH, a directory of classes that override the build's; JAVA_HOME.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/lib/simulator.sh
+. "$FLOTILLA_SCRIPTS/lib/simulator.sh"
 
 mutant='' arguments=()
 while [ $# -gt 0 ]; do
@@ -38,13 +42,14 @@ while [ $# -gt 0 ]; do
 done
 require_java
 require_build
+prepare_simulator
 corpus=$FLOTILLA_ROOT/target/simulation/corpus.txt
 if [ -n "$mutant" ]; then
   FLOTILLA_SIM_PATCH=$FLOTILLA_ROOT/target/mutants/$mutant corpus=$FLOTILLA_ROOT/target/mutants/$mutant/corpus.txt
   rm -rf "$FLOTILLA_SIM_PATCH"
   "$FLOTILLA_SCRIPTS/mutants.sh" --classes "$FLOTILLA_SIM_PATCH" "$mutant"
 fi
-classpath="$FLOTILLA_LIB/*:$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib/*"
+classpath=$simulator_classpath
 [ -z "${FLOTILLA_SIM_PATCH:-}" ] || classpath="$FLOTILLA_SIM_PATCH:$classpath"
 # A seed needs little memory, and its garbage is young: one collector thread beside each worker would only be in its way.
 # It walks over all logs again and again, which is a third faster on huge pages.

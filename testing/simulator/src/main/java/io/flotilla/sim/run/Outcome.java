@@ -5,6 +5,7 @@ import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.remote.RemoteChecker;
 import io.flotilla.sim.transaction.Transactions;
+import io.flotilla.sim.upgrade.UpgradePlan;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -35,6 +36,7 @@ public record Outcome(
     private static final long LEADER_CHANGES_MIN = 2;
     private static final long TRANSACTIONS_MIN = 20;
     private static final long ACCEPTED_MIN = 200;
+    private static final long COPIED_MIN = 50;
     private static final int FAULT_KINDS_MIN = 3;
 
     public Outcome {
@@ -61,6 +63,36 @@ public record Outcome(
         }
     }
 
+    /** By name, the counts that show each feature of this seed at work, and the least that each must reach. */
+    public Map<String, Long> featureMinimums() {
+        Map<String, Long> least = new TreeMap<>(
+                switch (Family.of(seed)) {
+                    case PLAIN -> Map.of(ACKED, ACKED_MIN);
+                    case QUEUES -> Map.of(Queues.ACCEPTED, ACCEPTED_MIN);
+                    case KV -> Map.of(SimulatedKv.TRANSACTIONS, ACCEPTED_MIN);
+                    case JOBS -> Map.of(Queues.ACCEPTED, ACCEPTED_MIN, "queues: jobs acknowledged", 1L);
+                    case MIRROR -> Map.of(MirrorLoad.COPIED, COPIED_MIN);
+                    case REMOTE -> Map.of("remote: objects committed", 1L);
+                });
+        Workload workload = Workload.of(seed);
+        if (workload.transactional()) {
+            least.put(Transactions.COMMITTED, workload.isDense() ? TRANSACTIONS_MIN / 2 : TRANSACTIONS_MIN);
+        }
+        if (workload.grouped()) {
+            least.put("groups: commits acknowledged", 1L);
+        }
+        if (workload.stubs()) {
+            least.put("gateway: records acknowledged", 1L);
+        }
+        if (workload.compacted()) {
+            least.put("logs compacted", 1L);
+        }
+        if (UpgradePlan.isUpgraded(seed)) {
+            least.put("upgrade: raises", 1L);
+        }
+        return least;
+    }
+
     /** Whether enough happened during the faults for a pass to be meaningful. */
     public boolean isNonVacuous() {
         return extent.events() >= EVENTS_MIN
@@ -68,12 +100,8 @@ public record Outcome(
                 && counts.getOrDefault(ACKED_UNDER_FAULTS, 0L) >= ACKED_MIN
                 && counts.getOrDefault(PROMISED, 0L) > 0
                 && counts.getOrDefault(LEADER_CHANGES_UNDER_FAULTS, 0L) >= LEADER_CHANGES_MIN
-                && counts.getOrDefault(Transactions.COMMITTED, TRANSACTIONS_MIN)
-                        >= (counts.containsKey(Queues.ACCEPTED) || Workload.isRemote(seed)
-                                ? TRANSACTIONS_MIN / 2
-                                : TRANSACTIONS_MIN)
-                && counts.getOrDefault(Queues.ACCEPTED, ACCEPTED_MIN) >= ACCEPTED_MIN
-                && counts.getOrDefault(SimulatedKv.TRANSACTIONS, ACCEPTED_MIN) >= ACCEPTED_MIN
+                && featureMinimums().entrySet().stream()
+                        .allMatch(min -> counts.getOrDefault(min.getKey(), 0L) >= min.getValue())
                 && RemoteChecker.isNonVacuous(counts)
                 && faults.size() >= FAULT_KINDS_MIN;
     }

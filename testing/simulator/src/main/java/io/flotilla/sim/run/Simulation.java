@@ -105,10 +105,6 @@ public final class Simulation {
 
     /** @param lines receives a readable trace; null for none */
     public Simulation(long seed, @Nullable Consumer<String> lines) {
-        this(seed, lines, Optional.empty());
-    }
-
-    Simulation(long seed, @Nullable Consumer<String> lines, Optional<MirrorFactory> mirror) {
         this.seed = seed;
         this.world = new World(seed, new Trace(lines));
         Random random = world.random("plan");
@@ -152,7 +148,7 @@ public final class Simulation {
                 transactionChecker.map(each -> new Transactions(context, each, !workload.isDense())),
                 workload.queues() ? Optional.of(queues(context)) : Optional.empty(),
                 workload.kv() ? Optional.of(new SimulatedKv(context, cluster)) : Optional.empty(),
-                mirror.map(factory -> factory.create(context, cluster, operator)));
+                mirror(context));
         addLoads();
         this.staleCoordinator = groupChecker
                 .filter(each -> workload.stale())
@@ -190,8 +186,10 @@ public final class Simulation {
         return new GatewayClients(context, stableTopics, published);
     }
 
-    interface MirrorFactory {
-        MirrorLoad create(ClientContext context, Cluster cluster, Operator operator);
+    private Optional<MirrorLoad> mirror(ClientContext context) {
+        return workload.mirror()
+                ? Optional.of(MirrorLoad.start(context, cluster, cluster.env(), operator))
+                : Optional.empty();
     }
 
     private void checkLevels(int initialLevel) {

@@ -39,30 +39,16 @@ public record Workload(
         boolean mirror,
         boolean remote,
         int internalPartitions) {
-    /** The million seeds from this one have share groups on ordinary topics, and no other seed has. */
-    private static final long FIRST_QUEUE_SEED = 1_000_000;
-
-    /** The same for the key-value store. */
-    private static final long FIRST_KV_SEED = 2_000_000;
-
-    /** The same for a queue that is administered through QueuesService. */
-    private static final long FIRST_JOBS_SEED = 3_000_000;
-
-    /** The same for a mirror. */
-    private static final long FIRST_MIRROR_SEED = 4_000_000;
-
-    /** The same for remote storage. */
-    private static final long FIRST_REMOTE_SEED = 5_000_000;
-
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
 
     /** Runs with groups or stubs have no transactions, because their checks expect a record at every offset. */
     static Workload of(World world) {
         Random groups = world.random("grouped");
-        if (isRemote(world.seed())) {
+        Family family = Family.of(world.seed());
+        if (family == Family.REMOTE) {
             return drawRemote(groups);
-        } else if (world.seed() / FIRST_QUEUE_SEED == 1) {
+        } else if (family == Family.QUEUES) {
             return new Workload(
                     false,
                     groups.nextInt(4) == 0,
@@ -75,11 +61,11 @@ public record Workload(
                     false,
                     false,
                     1 + groups.nextInt(2));
-        } else if (world.seed() / FIRST_QUEUE_SEED == 2) {
+        } else if (family == Family.KV) {
             return new Workload(false, false, false, false, false, false, false, true, false, false, 1);
-        } else if (world.seed() / FIRST_QUEUE_SEED == 4) {
+        } else if (family == Family.MIRROR) {
             return new Workload(false, false, false, false, false, false, false, false, true, false, 1);
-        } else if (world.seed() / FIRST_QUEUE_SEED == 3) {
+        } else if (family == Family.JOBS) {
             return new Workload(
                     false, false, false, false, false, true, true, false, false, false, 1 + groups.nextInt(2));
         }
@@ -112,36 +98,11 @@ public record Workload(
     }
 
     static boolean isRemote(long seed) {
-        return withRemote(seed) == seed;
+        return Family.of(seed) == Family.REMOTE;
     }
 
     public static Workload of(long seed) {
         return of(new World(seed, new Trace(null)));
-    }
-
-    /** The seed with share groups that {@code --queues} runs for this one: 1,000,017 for both 17 and 1,000,017. */
-    public static long withQueues(long seed) {
-        return FIRST_QUEUE_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
-    }
-
-    /** As {@link #withQueues}, for {@code --kv}. */
-    public static long withKv(long seed) {
-        return FIRST_KV_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
-    }
-
-    /** As {@link #withQueues}, for {@code --jobs}. */
-    public static long withJobs(long seed) {
-        return FIRST_JOBS_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
-    }
-
-    /** As {@link #withQueues}, for a run with a {@link MirrorLoad}. */
-    public static long withMirror(long seed) {
-        return FIRST_MIRROR_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
-    }
-
-    /** As {@link #withQueues}, for {@code --remote}. */
-    public static long withRemote(long seed) {
-        return FIRST_REMOTE_SEED + Math.floorMod(seed, FIRST_QUEUE_SEED);
     }
 
     /** Whether many small batches make each check expensive, so that the run is shorter and its producer slower. */

@@ -20,7 +20,8 @@
  *
  * <p>The last four also delay and repeat calls between brokers. {@code Outcome} decides whether a seed is vacuous.
  *
- * <p>Seeds from 4,000,000 are for a {@code MirrorLoad}, which {@code SimulationTest} supplies.
+ * <p>Seeds from 4,000,000 ({@code --mirror}) copy a model of a Kafka cluster, and promote the copy. The test package
+ * {@code sim.mirror} has their load and invariants.
  *
  * <p>Seeds from 5,000,000 ({@code --remote}) have an object store, and tier their topics. Two thirds have transactions,
  * and three quarters take checkpoints. {@code sim.remote} has their invariants.

@@ -11,6 +11,8 @@ import io.flotilla.sim.client.Operator;
 import io.flotilla.sim.client.SimulatedConsumer;
 import io.flotilla.sim.client.SimulatedProducer;
 import io.flotilla.sim.invariant.Predicate;
+import io.flotilla.sim.node.Environment;
+import io.flotilla.sim.run.MirrorFactory;
 import io.flotilla.sim.run.MirrorLoad;
 import io.flotilla.sim.source.ModelSource;
 import io.flotilla.sim.source.SourceLog;
@@ -48,7 +50,15 @@ public final class SimulatedMirror implements MirrorLoad {
     private long pausedUntilNanos;
     private boolean writing = true;
 
-    public SimulatedMirror(ClientContext all, ClusterView cluster, ModelSource source, Operator operator) {
+    /** Registered in META-INF/services. */
+    public static final class Factory implements MirrorFactory {
+        @Override
+        public MirrorLoad create(ClientContext context, ClusterView cluster, Environment env, Operator operator) {
+            return new SimulatedMirror(context, cluster, ModelSource.install(env), operator);
+        }
+    }
+
+    private SimulatedMirror(ClientContext all, ClusterView cluster, ModelSource source, Operator operator) {
         this.context = all.of(List.of(name(0), name(1)), all.checks().observer());
         this.cluster = cluster;
         this.source = source;
@@ -179,7 +189,7 @@ public final class SimulatedMirror implements MirrorLoad {
     @Override
     public void count(BiConsumer<String, Long> count) {
         count.accept(
-                "mirror: batches copied",
+                COPIED,
                 Stream.of(id(0), id(1))
                         .flatMap(id -> cluster.histories().of(id).committed().values().stream())
                         .filter(batch -> batch.producerId() < 0)

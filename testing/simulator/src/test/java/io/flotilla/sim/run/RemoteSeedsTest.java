@@ -11,7 +11,7 @@ class RemoteSeedsTest {
     @Test
     void tieringAndCheckpointsKeepTheirInvariants() {
         List<Outcome> outcomes = LongStream.of(5, 27)
-                .map(Workload::withRemote)
+                .map(Family.REMOTE::seed)
                 .mapToObj(seed -> Simulation.outcome(seed, null))
                 .toList();
 

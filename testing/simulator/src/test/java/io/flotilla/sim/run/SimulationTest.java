@@ -3,11 +3,8 @@ package io.flotilla.sim.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.sim.kv.SimulatedKv;
-import io.flotilla.sim.mirror.SimulatedMirror;
-import io.flotilla.sim.source.ModelSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -80,7 +77,7 @@ class SimulationTest {
 
     @Test
     void queuesDrainAndAreDeterministic() {
-        Outcome outcome = run(Workload.withQueues(2));
+        Outcome outcome = run(Family.QUEUES.seed(2));
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.isNonVacuous()).as("%s", outcome).isTrue();
@@ -90,13 +87,13 @@ class SimulationTest {
                         "queues: dead letters",
                         "queues: superseded receipts",
                         "queues: runs in which all had to drain");
-        assertThat(run(Workload.withQueues(2))).isEqualTo(outcome);
+        assertThat(run(Family.QUEUES.seed(2))).isEqualTo(outcome);
     }
 
     @Test
     void aQueueKeepsItsJobsAndIsDeterministic() {
         List<Outcome> outcomes = LongStream.of(700, 701, 702)
-                .map(Workload::withJobs)
+                .map(Family.JOBS::seed)
                 .mapToObj(SimulationTest::run)
                 .toList();
 
@@ -119,37 +116,31 @@ class SimulationTest {
 
     @Test
     void aMirrorCopiesItsSourceAndIsDeterministic() {
-        Outcome outcome = runMirror();
+        Outcome outcome = run(Family.MIRROR.seed(2));
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts().get("mirror: batches copied")).isPositive();
         assertThat(outcome.counts().get("mirror: local writes failed")).isPositive();
-        assertThat(runMirror()).isEqualTo(outcome);
-    }
-
-    private static Outcome runMirror() {
-        Simulation.MirrorFactory mirror = (context, cluster, operator) ->
-                new SimulatedMirror(context, cluster, ModelSource.install(cluster.env()), operator);
-        return new Simulation(Workload.withMirror(Long.getLong("mirror.seed", 2)), null, Optional.of(mirror)).run();
+        assertThat(run(outcome.seed())).isEqualTo(outcome);
     }
 
     @Test
     void theKeyValueStoreIsLinearizableAndDeterministic() {
-        Outcome outcome = run(Workload.withKv(2));
+        Outcome outcome = run(Family.KV.seed(2));
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts().get(SimulatedKv.TRANSACTIONS)).isPositive();
-        assertThat(run(Workload.withKv(2))).isEqualTo(outcome);
+        assertThat(run(Family.KV.seed(2))).isEqualTo(outcome);
     }
 
     @Test
     void remoteStorageIsDeterministic() {
-        assertThat(run(Workload.withRemote(1))).isEqualTo(run(Workload.withRemote(1)));
+        assertThat(run(Family.REMOTE.seed(1))).isEqualTo(run(Family.REMOTE.seed(1)));
     }
 
     @Test
     void anUpgradeEnablesTheStoreAndIsDeterministic() {
-        var outcome = run(Workload.withKv(810));
+        var outcome = run(Family.KV.seed(810));
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts())

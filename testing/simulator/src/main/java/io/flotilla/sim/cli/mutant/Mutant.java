@@ -1,5 +1,6 @@
 package io.flotilla.sim.cli.mutant;
 
+import io.flotilla.sim.run.Family;
 import io.flotilla.sim.run.PlannedFaults;
 import io.flotilla.sim.run.Workload;
 import java.util.ArrayList;
@@ -14,9 +15,9 @@ import java.util.stream.Stream;
  * A known bug, as a patch of the product's sources. Its file has three header lines ({@code bug:}, {@code rule:},
  * {@code predicate:}). Each hunk is a line {@code @ PATH} followed by lines as in a unified diff. Immutable.
  *
- * <p>{@code predicate: none} marks a bug that no invariant sees, so its test runs even with {@code --simulate}. A test
- * is in the module of the first hunk, or in the simulator's. The workloads are compaction, gateway, groups, jobs, kv,
- * queues, remote, stale-coordinator and transactions.
+ * <p>A mutant shows that an invariant can fail; a bug that no invariant sees gets only a regression test. A mutant's
+ * test is in the module of the first hunk, or in the simulator's. The workloads are compaction, gateway, groups, jobs,
+ * kv, mirror, queues, remote, stale-coordinator and transactions.
  *
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
@@ -36,7 +37,16 @@ record Mutant(
         List<Edit> edits) {
     private static final List<String> HEADERS = List.of("bug", "rule", "predicate", "workload", "fault", "test");
     private static final List<String> WORKLOADS = List.of(
-            "compaction", "gateway", "groups", "jobs", "kv", "queues", "remote", "stale-coordinator", "transactions");
+            "compaction",
+            "gateway",
+            "groups",
+            "jobs",
+            "kv",
+            "mirror",
+            "queues",
+            "remote",
+            "stale-coordinator",
+            "transactions");
 
     /** Enough seeds to contain every kind of fault that a workload can have. */
     private static final int SAMPLE_SEEDS = 200;
@@ -147,15 +157,16 @@ record Mutant(
     }
 
     private static LongStream seedsOf(String workload, long first) {
-        LongStream all = LongStream.iterate(first, seed -> seed + 1);
+        LongStream all = LongStream.iterate(first, seed -> seed + 1).map(Family.PLAIN::seed);
         return switch (workload) {
             case "compaction" -> all.filter(seed -> Workload.of(seed).compacted());
             case "gateway" -> all.filter(seed -> Workload.of(seed).stubs());
             case "groups" -> all.filter(seed -> Workload.of(seed).grouped());
-            case "jobs" -> all.map(Workload::withJobs);
-            case "kv" -> all.map(Workload::withKv);
-            case "queues" -> all.map(Workload::withQueues);
-            case "remote" -> all.map(Workload::withRemote);
+            case "jobs" -> all.map(Family.JOBS::seed);
+            case "kv" -> all.map(Family.KV::seed);
+            case "mirror" -> all.map(Family.MIRROR::seed);
+            case "queues" -> all.map(Family.QUEUES::seed);
+            case "remote" -> all.map(Family.REMOTE::seed);
             case "stale-coordinator" -> all.filter(seed -> Workload.of(seed).stale());
             case "transactions" -> all.filter(seed -> Workload.of(seed).transactional());
             default -> all;

@@ -51,9 +51,25 @@ final class Report {
         return failed;
     }
 
-    /** Whether at least one seed ran, and each seed that ran twice gave the same result. */
+    /** Whether at least one seed ran, each seed that ran twice gave the same result, and no feature was idle. */
     boolean holds() {
-        return !outcomes.isEmpty() && different.isEmpty();
+        return !outcomes.isEmpty() && different.isEmpty() && idleFeatures().isEmpty();
+    }
+
+    /**
+     * The counts that stayed 0 in all the seeds that have their feature, with those seeds. Seeds without the feature
+     * would otherwise replace them unnoticed. A single idle seed is only vacuous, since its faults can be the cause.
+     */
+    private Map<String, List<Long>> idleFeatures() {
+        Map<String, List<Long>> idle = new TreeMap<>();
+        for (Outcome outcome : outcomes) {
+            for (String name : outcome.featureMinimums().keySet()) {
+                idle.computeIfAbsent(name, absent -> new ArrayList<>()).add(outcome.seed());
+            }
+        }
+        idle.values().removeIf(seeds -> seeds.size() == 1);
+        idle.keySet().removeIf(name -> sum(outcome -> outcome.counts().getOrDefault(name, 0L)) > 0);
+        return idle;
     }
 
     private long nonVacuous() {
@@ -120,6 +136,9 @@ final class Report {
                 nonVacuous(),
                 failed.size(),
                 different.isEmpty() ? "" : ", not repeatable: " + different);
+        idleFeatures()
+                .forEach((name, seeds) ->
+                        out.println("  a feature did nothing: \"" + name + "\" is 0 in seeds " + seeds));
         byPredicate();
     }
 

@@ -1,17 +1,18 @@
 package io.flotilla.sim.cli.seeds;
 
 import io.flotilla.sim.run.Outcome;
-import io.flotilla.sim.run.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs seeds in parallel, each on one thread. It repeats some to check that they are deterministic. */
 final class SeedRun {
+    private final LongFunction<Outcome> simulation;
     private final Seeds seeds;
     private final int threads;
     private final int twiceOneIn;
@@ -19,7 +20,8 @@ final class SeedRun {
     private final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
 
     /** @param nanosLeft no further seed starts once this is not positive */
-    SeedRun(Seeds seeds, int threads, int twiceOneIn, LongSupplier nanosLeft) {
+    SeedRun(LongFunction<Outcome> simulation, Seeds seeds, int threads, int twiceOneIn, LongSupplier nanosLeft) {
+        this.simulation = simulation;
         this.seeds = seeds;
         this.threads = threads;
         this.twiceOneIn = twiceOneIn;
@@ -57,15 +59,15 @@ final class SeedRun {
             if (seed.isEmpty()) {
                 return;
             }
-            Outcome outcome = Simulation.outcome(seed.getAsLong(), null);
+            Outcome outcome = simulation.apply(seed.getAsLong());
             boolean same = true;
             if (++count % twiceOneIn == 1 + twiceOneIn / 2) { // never a thread's first seed
-                Outcome again = Simulation.outcome(seed.getAsLong(), null);
+                Outcome again = simulation.apply(seed.getAsLong());
                 same = again.extent().equals(outcome.extent())
                         && again.counts().equals(outcome.counts())
                         && again.failure().isPresent() == outcome.failure().isPresent();
             }
-            seeds.ran(outcome.isNonVacuous());
+            seeds.ran(outcome.seed(), outcome.isNonVacuous());
             synchronized (this) {
                 done.accept(outcome);
                 if (!same) {

@@ -1,5 +1,6 @@
 package io.flotilla.sim.cli.seeds;
 
+import io.flotilla.sim.run.Family;
 import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalLong;
@@ -7,7 +8,8 @@ import java.util.function.LongPredicate;
 
 /**
  * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous or the
- * limit is reached. A seed is vacuous if too little happened in it for a pass to be meaningful. Thread-safe.
+ * limit is reached. A seed is vacuous if too little happened in it for a pass to be meaningful. The consecutive seeds
+ * wrap around within the family of the first. Thread-safe.
  */
 final class Seeds {
     /** At most {@code TIMES_MAX * wanted} consecutive seeds are handed out. */
@@ -16,13 +18,14 @@ final class Seeds {
     private final List<Long> known;
     private final Iterator<Long> knownLeft;
     private final LongPredicate selected;
+    private final Family family;
     private final long wanted;
     private long next;
     private long drawn;
     private long nonVacuous;
 
     /**
-     * @param known previously failing seeds, which count towards {@code wanted}
+     * @param known previously failing seeds, which count towards {@code wanted} if this run could have drawn them
      * @param first the first of the consecutive seeds
      * @param wanted the required number of non-vacuous seeds
      */
@@ -34,6 +37,7 @@ final class Seeds {
     Seeds(List<Long> known, long first, long wanted, LongPredicate selected) {
         this.known = List.copyOf(known);
         this.knownLeft = this.known.iterator();
+        this.family = Family.of(first);
         this.next = first;
         this.selected = selected;
         this.wanted = wanted;
@@ -45,7 +49,7 @@ final class Seeds {
             return OptionalLong.of(knownLeft.next());
         }
         while (drawn < wanted || (nonVacuous < wanted && drawn < TIMES_MAX * wanted)) {
-            long seed = next++;
+            long seed = family.seed(next++);
             if (!selected.test(seed)) {
                 continue;
             }
@@ -57,8 +61,8 @@ final class Seeds {
         return OptionalLong.empty();
     }
 
-    synchronized void ran(boolean isNonVacuous) {
-        nonVacuous += isNonVacuous ? 1 : 0;
+    synchronized void ran(long seed, boolean isNonVacuous) {
+        nonVacuous += isNonVacuous && Family.of(seed) == family && selected.test(seed) ? 1 : 0;
     }
 
     /** Whether enough seeds were non-vacuous. */

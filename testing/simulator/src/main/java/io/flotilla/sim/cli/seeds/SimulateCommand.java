@@ -2,6 +2,7 @@ package io.flotilla.sim.cli.seeds;
 
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.sim.run.Family;
 import io.flotilla.sim.run.Outcome;
 import io.flotilla.sim.run.Simulation;
 import io.flotilla.sim.run.Workload;
@@ -11,8 +12,9 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
-import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -28,16 +30,9 @@ import picocli.CommandLine.Spec;
 public final class SimulateCommand implements Callable<Integer> {
     private static final int TWICE_ONE_IN = 100;
     private static final long NANOS_PER_MINUTE = 60_000_000_000L;
+    private static final String FEATURES = "--queues, --kv, --jobs, --mirror and --remote";
 
-    /** @param seed maps a plain seed to the one that has the feature's workload */
-    private record Feature(String option, LongUnaryOperator seed) {}
-
-    private static final List<Feature> FEATURES = List.of(
-            new Feature("--queues", Workload::withQueues),
-            new Feature("--jobs", Workload::withJobs),
-            new Feature("--kv", Workload::withKv),
-            new Feature("--remote", Workload::withRemote));
-
+    private final LongFunction<Outcome> simulation;
     private final Clock clock = new SystemClock();
 
     @Spec
@@ -83,14 +78,22 @@ public final class SimulateCommand implements Callable<Integer> {
     @Option(names = "--jobs", description = "run the seeds with a queue, which are those from 3000000")
     private boolean jobs;
 
+    @Option(names = "--mirror", description = "run the seeds with a mirror, which are those from 4000000")
+    private boolean mirror;
+
     @Option(names = "--remote", description = "run the seeds with remote storage, which are those from 5000000")
     private boolean remote;
 
-    @Option(
-            names = "--features",
-            paramLabel = "N",
-            description = "then also run N seeds each of --queues, --jobs, --kv and --remote")
+    @Option(names = "--features", paramLabel = "N", description = "run plain seeds, and then N each of " + FEATURES)
     private int featureSeeds;
+
+    public SimulateCommand() {
+        this(seed -> Simulation.outcome(seed, null));
+    }
+
+    SimulateCommand(LongFunction<Outcome> simulation) {
+        this.simulation = simulation;
+    }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -101,30 +104,55 @@ public final class SimulateCommand implements Callable<Integer> {
         if (featureSeeds < 0) {
             throw new ParameterException(spec.commandLine(), "--features " + featureSeeds + ": must be at least 0");
         }
-        if (featureSeeds > 0 && (queues || kv || jobs || remote || transactions || trace)) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--features excludes --queues, --jobs, --kv, --remote, --transactions and --trace");
-        }
-        from = queues ? Workload.withQueues(from) : kv ? Workload.withKv(from) : jobs ? Workload.withJobs(from) : from;
-        from = remote ? Workload.withRemote(from) : from;
+        from = family().seed(from);
         if (trace) {
             return traced(out);
         }
         LongSupplier timeLeft = limit();
         boolean held = run(alone ? List.of() : Corpus.known(corpus), from, seeds, timeLeft);
         // In this JVM, because warming up another costs as much as the few seeds that it would run.
-        for (Feature feature : featureSeeds > 0 ? FEATURES : List.<Feature>of()) {
-            out.printf("%n%s%n", feature.option());
-            held &= run(List.of(), feature.seed().applyAsLong(from), featureSeeds, timeLeft);
+        for (Family family : Family.values()) {
+            if (featureSeeds > 0 && family != Family.PLAIN) {
+                held &= run(List.of(), family.seed(from), featureSeeds, timeLeft);
+            }
         }
         return held ? 0 : 1;
+    }
+
+    /** The family that runs first. Without an option that chooses it, it is that of {@code --from}. */
+    private Family family() {
+        List<Family> named = Stream.of(Family.values()).filter(this::isNamed).toList();
+        if (featureSeeds > 0 && (!named.isEmpty() || transactions || trace)) {
+            throw new ParameterException(
+                    spec.commandLine(), "--features excludes --transactions, --trace, " + FEATURES);
+        }
+        if (named.size() > 1) {
+            throw new ParameterException(
+                    spec.commandLine(), "--" + named.get(0) + " excludes --" + named.get(1) + "; --features runs both");
+        }
+        Family family = featureSeeds > 0 ? Family.PLAIN : named.isEmpty() ? Family.of(from) : named.get(0);
+        if (transactions && !family.hasTransactions()) {
+            throw new ParameterException(spec.commandLine(), "--transactions: no " + family + " seed has any");
+        }
+        return family;
+    }
+
+    private boolean isNamed(Family family) {
+        return switch (family) {
+            case PLAIN -> false;
+            case QUEUES -> queues;
+            case KV -> kv;
+            case JOBS -> jobs;
+            case MIRROR -> mirror;
+            case REMOTE -> remote;
+        };
     }
 
     /** Runs the known seeds and then {@code count} non-vacuous ones, prints their report, and returns its verdict. */
     private boolean run(List<Long> known, long first, int count, LongSupplier timeLeft)
             throws IOException, InterruptedException {
         PrintWriter out = spec.commandLine().getOut();
+        out.printf("%n%s seeds from %s%n", Family.of(first), first);
         Seeds queue = new Seeds(
                 known,
                 first,
@@ -133,7 +161,7 @@ public final class SimulateCommand implements Callable<Integer> {
                         && (!upgrades || UpgradePlan.isUpgraded(seed)));
         int workers = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
         Report report = new Report(out, clock::nanos);
-        new SeedRun(queue, workers, TWICE_ONE_IN, timeLeft).run(report::take, report::differs);
+        new SeedRun(simulation, queue, workers, TWICE_ONE_IN, timeLeft).run(report::take, report::differs);
         report.print(workers);
         for (Outcome failed : report.failed()) {
             Corpus.add(corpus, failed);

@@ -13,7 +13,7 @@ class SeedsTest {
         List<Long> ran = new ArrayList<>();
         for (OptionalLong seed = seeds.next(); seed.isPresent(); seed = seeds.next()) {
             ran.add(seed.getAsLong());
-            seeds.ran(nonVacuous.test(seed.getAsLong()));
+            seeds.ran(seed.getAsLong(), nonVacuous.test(seed.getAsLong()));
         }
         return ran;
     }
@@ -30,6 +30,13 @@ class SeedsTest {
         Seeds seeds = new Seeds(List.of(), 1, 4);
         assertThat(run(seeds, seed -> seed != 2)).containsExactly(1L, 2L, 3L, 4L, 5L);
         assertThat(seeds.enough()).isTrue();
+    }
+
+    @Test
+    void savedSeedsOfAnotherFamilyDoNotCount() {
+        Seeds seeds = new Seeds(List.of(77L), 4_000_001, 1);
+        assertThat(run(seeds, seed -> seed == 77)).containsExactly(77L, 4_000_001L, 4_000_002L);
+        assertThat(seeds.enough()).isFalse();
     }
 
     @Test

@@ -1,0 +1,117 @@
+package io.flotilla.sim.cli.seeds;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.sim.run.Outcome;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+
+/** Which seeds the command runs, and its verdict on given outcomes. */
+class SimulateCommandTest {
+    private final Map<String, Long> counts = Stream.of(
+                    "records acknowledged",
+                    "partitions that must be whole in the end",
+                    "while faults struck: acknowledged for good",
+                    "while faults struck: leader changes",
+                    "while faults struck: events that changed something",
+                    "gateway: records acknowledged",
+                    "groups: commits acknowledged",
+                    "kv: transactions checked",
+                    "logs compacted",
+                    "mirror: batches copied",
+                    "queues: accepted",
+                    "queues: jobs acknowledged",
+                    "remote: objects committed",
+                    "transactions: committed",
+                    "upgrade: raises")
+            .collect(Collectors.toMap(name -> name, name -> 1_000L));
+    private final List<Long> ran = new ArrayList<>();
+    private final StringWriter output = new StringWriter();
+
+    @Test
+    void featuresRunEveryFamilyWhateverTheFirstSeed() {
+        assertThat(run("--seeds 1 --features 1 --from 2000007")).isZero();
+        assertThat(ran).containsExactly(7L, 1_000_007L, 2_000_007L, 3_000_007L, 4_000_007L, 5_000_007L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--from 999999, 999999, 0",
+        "--from 3999999, 3999999, 3000000",
+        "--from 999999 --mirror, 4999999, 4000000",
+        "--from 71999999 --remote, 5999999, 5000000",
+        "--from 6999999, 6999999, 7000000"
+    })
+    void seedsStayInTheirFamily(String options, long first, long second) {
+        assertThat(run("--seeds 2 " + options)).isZero();
+        assertThat(ran).containsExactly(first, second);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--seeds 1 --queues, queues: accepted",
+        "--seeds 1 --kv, kv: transactions checked",
+        "--seeds 1 --jobs, queues: jobs acknowledged",
+        "--seeds 1 --mirror, mirror: batches copied",
+        "--seeds 1 --from 4000000, mirror: batches copied",
+        "--seeds 1 --features 1, mirror: batches copied",
+        "--seeds 1 --remote, remote: objects committed",
+        "--seeds 20, transactions: committed",
+        "--seeds 20, groups: commits acknowledged",
+        "--seeds 20, gateway: records acknowledged",
+        "--seeds 20, logs compacted",
+        "--seeds 20, upgrade: raises"
+    })
+    void runFailsIfAFeatureDidNothing(String options, String count) {
+        assertThat(run(options)).isZero();
+
+        counts.remove(count);
+
+        assertThat(run(options)).isEqualTo(1);
+        assertThat(output.toString()).contains("a feature did nothing: \"" + count);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--features -1, must be at least 0",
+        "--features 1 --queues, --features excludes",
+        "--features 1 --kv, --features excludes",
+        "--features 1 --jobs, --features excludes",
+        "--features 1 --mirror, --features excludes",
+        "--features 1 --remote, --features excludes",
+        "--features 1 --transactions, --features excludes",
+        "--features 1 --trace, --features excludes",
+        "--kv --mirror, --kv excludes --mirror",
+        "--transactions --jobs, no jobs seed has any",
+        "--transactions --from 4000000, no mirror seed has any"
+    })
+    void contradictoryOptionsAreRefused(String options, String message) {
+        assertThat(run(options)).isEqualTo(2);
+        assertThat(output.toString()).contains(message);
+        assertThat(ran).isEmpty();
+    }
+
+    private int run(String options) {
+        PrintWriter writer = new PrintWriter(output);
+        return new CommandLine(new SimulateCommand(this::outcome))
+                .setOut(writer)
+                .setErr(writer)
+                .execute(("--threads 1 " + options).split(" "));
+    }
+
+    private Outcome outcome(long seed) {
+        ran.add(seed);
+        return new Outcome(
+                seed, new Outcome.Extent(100_000, 0, 0), counts, Map.of("a", 1, "b", 1, "c", 1), Optional.empty());
+    }
+}
