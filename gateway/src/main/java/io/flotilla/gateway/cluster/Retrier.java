@@ -1,5 +1,6 @@
 package io.flotilla.gateway.cluster;
 
+import io.flotilla.broker.loop.CallLoop;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -28,12 +29,13 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
      */
     public <T> CompletableFuture<T> call(String awaited, Supplier<CompletableFuture<T>> request) {
         var call = new Call<>(awaited, request);
-        loop.execute(call::start);
+        call.steps.execute(call::start);
         return call.result;
     }
 
     private final class Call<T> {
         private final CompletableFuture<T> result = new CompletableFuture<>();
+        private final ControlLoop steps = new CallLoop(loop, "a forwarded request", this::fail);
         private final String awaited;
         private final Supplier<CompletableFuture<T>> request;
         private final RetryState retry =
@@ -46,7 +48,7 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
         }
 
         void start() {
-            timeout = loop.after(
+            timeout = steps.after(
                     retry.remainingNanos(context.clock().nanos()),
                     () -> fail(retry.timedOut("timed out waiting for " + awaited)));
             send();
@@ -58,7 +60,7 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
                 // Composed, so that an exception from the supplier fails this call and not the loop.
                 var unused = CompletableFuture.completedFuture(request)
                         .thenCompose(Supplier::get)
-                        .whenComplete((response, failure) -> loop.execute(() -> onResponse(response, failure)));
+                        .whenComplete((response, failure) -> steps.execute(() -> onResponse(response, failure)));
             }
         }
 
@@ -77,7 +79,7 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
             if (!error.code().mayPass() || giveUp.test(error.code())) {
                 fail(retry.finalError(FlotillaError.notApplied(error.code(), error.message()))); // drops a peer's hint
             } else if (retry.hasTimeToRetry(nowNanos)) {
-                loop.after(retry.waitNanos(nowNanos), this::send);
+                steps.after(retry.waitNanos(nowNanos), this::send);
             }
         }
 

@@ -86,8 +86,8 @@ final class LeaderStreams {
 
         LeaderStream(Endpoint leader) {
             this.leader = leader;
-            this.timer = loop.after(CHECK_INTERVAL_NANOS, this::check);
             this.stream = transport.open(leader, this);
+            this.timer = loop.after(CHECK_INTERVAL_NANOS, this::check);
         }
 
         void send(ProduceTransport.ProduceCommand command, ResponseHandler handler) {

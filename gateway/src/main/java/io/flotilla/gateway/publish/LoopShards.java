@@ -1,7 +1,9 @@
 package io.flotilla.gateway.publish;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.proto.v1.TransactionalProducer;
 import java.util.ArrayList;
@@ -83,9 +85,20 @@ final class LoopShards {
         Set<PartitionWriter> writers = new LinkedHashSet<>();
         long nowNanos = context.clock().nanos();
         for (Submission submission : takeWaiting()) {
-            shard(submission.principal()).enqueue(submission, writers, nowNanos);
+            try {
+                shard(submission.principal()).enqueue(submission, writers, nowNanos);
+            } catch (RuntimeException e) {
+                FlotillaError error = CallFailures.toError(PublishShard.CALL, e);
+                submission.batches().forEach(batch -> batch.fail(error));
+            }
         }
-        writers.forEach(PartitionWriter::advance);
+        for (PartitionWriter writer : writers) {
+            try {
+                writer.advance();
+            } catch (RuntimeException e) {
+                writer.abort(CallFailures.toError(PublishShard.CALL, e));
+            }
+        }
     }
 
     private PublishShard shard(String principal) {

@@ -63,6 +63,9 @@ final class PartitionWriter {
     private final Deque<Attempt> attempts = new ArrayDeque<>(1);
 
     private final Deque<PendingBatch> queue = new ArrayDeque<>(1);
+    /** The batches that have left the queue, and are in no attempt yet. */
+    private List<PendingBatch> sending = List.of();
+
     private int leaderEpoch = -1;
     /** An attempt failed, and others are still in flight. */
     private boolean draining;
@@ -163,6 +166,7 @@ final class PartitionWriter {
     /** Removes the batches of the next request from the queue; none if it has to wait. */
     private List<PendingBatch> takeBatches(long nowNanos) {
         List<PendingBatch> taken = new ArrayList<>();
+        sending = taken;
         long last = lastSequenceInFlight();
         int bytes = 0;
         while (!queue.isEmpty()) {
@@ -246,7 +250,8 @@ final class PartitionWriter {
 
     /** Returns unfinished batches to the queue in their order. Outstanding responses will be ignored. */
     private void requeueAttempts() {
-        for (Attempt attempt = attempts.pollLast(); attempt != null; attempt = attempts.pollLast()) {
+        while (!attempts.isEmpty()) {
+            Attempt attempt = attempts.getLast();
             for (int i = attempt.batches.size() - 1; i >= 0; i--) {
                 PendingBatch batch = attempt.batches.get(i);
                 if (!attempt.finished) {
@@ -257,6 +262,7 @@ final class PartitionWriter {
                 }
             }
             attempt.finished = true;
+            attempts.removeLast();
         }
         draining = false;
     }
@@ -265,6 +271,17 @@ final class PartitionWriter {
         requeueAttempts();
         queue.forEach(batch -> batch.fail(error));
         queue.clear();
+    }
+
+    /** Fails every batch after an exception, without running the code that may have thrown it. */
+    void abort(FlotillaError error) {
+        for (Attempt attempt : attempts) {
+            attempt.finished = true;
+            attempt.batches.forEach(batch -> batch.fail(error));
+        }
+        attempts.clear();
+        sending.forEach(batch -> batch.fail(error));
+        failAll(error);
     }
 
     /** One produce request. */

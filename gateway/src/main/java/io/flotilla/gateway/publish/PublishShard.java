@@ -1,8 +1,10 @@
 package io.flotilla.gateway.publish;
 
+import io.flotilla.broker.loop.CallLoop;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.record.BatchLayout;
@@ -19,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The partition writers of one principal on one loop. Confined to the loop. */
 final class PublishShard {
+    static final String CALL = "a Publish request";
+
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** Long, because each new shard takes another producer id, whose state partitions keep. */
@@ -39,10 +43,11 @@ final class PublishShard {
     private long nextSharedSequence;
 
     private long lastSubmitNanos;
+    private ControlLoop.Timer nextTick = ControlLoop.Timer.NONE;
 
-    PublishShard(GatewayContext context, ControlLoop loop, String principal, String clientId) {
+    PublishShard(GatewayContext context, ControlLoop shared, String principal, String clientId) {
         this.context = context;
-        this.loop = loop;
+        this.loop = new CallLoop(shared, CALL, this::abort);
         // Calls share produce requests, so their client ids, hosts and traces cannot be forwarded.
         CallContext caller =
                 new CallContext(principal, clientId, "", BrokerRegistration.INTERNAL_LISTENER, Long.MAX_VALUE, "");
@@ -54,7 +59,7 @@ final class PublishShard {
     void enqueue(LoopShards.Submission request, Set<PartitionWriter> toAdvance, long nowNanos) {
         lastSubmitNanos = nowNanos;
         if (writers.isEmpty()) {
-            loop.after(TICK_NANOS, this::tick);
+            nextTick = loop.after(TICK_NANOS, this::tick);
         }
         for (PendingBatch batch : request.batches()) {
             batch.assignSequenceIfAbsent(() -> nextSharedSequence++);
@@ -94,11 +99,18 @@ final class PublishShard {
         }
     }
 
+    /** The writers share their streams and their timer, so an exception in those fails the batches of all. */
+    private void abort(FlotillaError error) {
+        nextTick.cancel();
+        writers.values().forEach(writer -> writer.abort(error));
+        writers.clear();
+    }
+
     private void tick() {
         writers.values().forEach(PartitionWriter::tick);
         writers.values().removeIf(PartitionWriter::isIdle);
         if (!writers.isEmpty()) {
-            loop.after(TICK_NANOS, this::tick);
+            nextTick = loop.after(TICK_NANOS, this::tick);
         }
     }
 }

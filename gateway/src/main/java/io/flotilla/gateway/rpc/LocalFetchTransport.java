@@ -1,5 +1,6 @@
 package io.flotilla.gateway.rpc;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.replication.partition.request.Cancellation;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.FetchParams;
@@ -153,12 +154,16 @@ record LocalFetchTransport(
         @Override
         public void onReadable(CommittedLog log, FetchParams params, Runnable submit) {
             try {
-                Runnable dequeue =
-                        path.readers().startCopy(log.view(), params.offset(), () -> openAndRead(log, params, submit));
+                Runnable dequeue = path.readers()
+                        .startCopy(log.view(), params.offset(), guard(() -> openAndRead(log, params, submit)));
                 var unused = cancelled.thenRun(dequeue);
             } catch (RejectedExecutionException shuttingDown) {
                 submit.run();
             }
+        }
+
+        private Runnable guard(Runnable step) {
+            return CallFailures.guard("a fetch", step, this::fail);
         }
 
         private void openAndRead(CommittedLog log, FetchParams params, Runnable submit) {
@@ -180,7 +185,7 @@ record LocalFetchTransport(
             path.events().onFetched(nowNanos - sentNanos);
             LogSlice slice = result.records();
             long endOffset = readCommitted ? result.lastStableOffset() : result.highWatermark();
-            Runnable read = () -> read(slice, endOffset, result.preferredReadReplica());
+            Runnable read = guard(() -> read(slice, endOffset, result.preferredReadReplica()));
             if (slice.length() <= INLINE_BYTES_MAX && path.readers().isCached(slice)) {
                 read.run();
                 return;
@@ -198,10 +203,15 @@ record LocalFetchTransport(
                 if (!cancelled.isDone()) {
                     // A long poll's response is small, and would pin a whole slab while its client is stalled.
                     MessagePool.Lease copy = copy(slice, command.maxWait().waitMsMax() > 0 ? MessagePool.NONE : pool);
-                    path.readers().onCopied(slice);
-                    path.events()
-                            .onPartitionRead(
-                                    TopicReference.of(topic), copy.bytes().remaining());
+                    try {
+                        path.readers().onCopied(slice);
+                        path.events()
+                                .onPartitionRead(
+                                        TopicReference.of(topic), copy.bytes().remaining());
+                    } catch (RuntimeException e) {
+                        copy.close();
+                        throw e;
+                    }
                     var unused = cancelled.thenRun(copy::close);
                     respond(new FetchResult(
                             command.correlationId(),

@@ -1,5 +1,6 @@
 package io.flotilla.gateway.rpc;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.request.api.data.DataPath;
@@ -99,7 +100,12 @@ final class LocalProduceTransport implements ProduceTransport {
             heldBytes.addAndGet(entry.remaining());
             inFlight++;
             var append = new Append(command.correlationId(), copy);
-            api.produce(GrpcProduceTransport.fields(command), batches, caller, append.arrivedNanos, append);
+            try {
+                api.produce(GrpcProduceTransport.fields(command), batches, caller, append.arrivedNanos, append);
+            } catch (RuntimeException e) {
+                append.onConsumed();
+                append.onFailed(CallFailures.toError("a Publish request", e));
+            }
         }
 
         private void onResult(ProduceResult result) {

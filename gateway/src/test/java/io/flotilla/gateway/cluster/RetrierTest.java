@@ -1,6 +1,7 @@
 package io.flotilla.gateway.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -91,6 +92,19 @@ class RetrierTest {
         failFirstAttempt(BUSY);
 
         assertThat(errorAtTheDeadline().outcome()).isEqualTo(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void unexpectedExceptionFailsTheCallAndLeavesNoTimer() {
+        var own = new ManualLoop();
+        var failed = new Retrier(context, own, TimeUnit.SECONDS.toNanos(5), code -> {
+                    throw new IllegalStateException("a bug");
+                })
+                .call("the leader", () -> CompletableFuture.failedFuture(BUSY.exception()));
+        own.pass(0);
+
+        assertThatThrownBy(() -> failed.getNow(null)).hasMessageContaining("UNKNOWN_SERVER_ERROR (UNKNOWN)");
+        assertThat(own.hasTimers()).isFalse();
     }
 
     private void failFirstAttempt(FlotillaError error) {

@@ -439,6 +439,32 @@ class PublishApiTest {
                 .allMatch(batch -> batch.entry().remaining() <= 1_024);
     }
 
+    @Test
+    void unexpectedExceptionFailsTheRequestAndLaterOnesAreSent() {
+        gateway.throwing = true;
+        publish(request(1, 1));
+        assertFailed(0, ErrorCode.UNKNOWN_SERVER_ERROR, Outcome.UNKNOWN);
+
+        gateway.throwing = false;
+        publish(request(1, 1));
+        gateway.pass(1_000);
+        sent.get(0).acknowledge(7);
+        assertThat(responses.get(1).getNow(null).getResults(0).getOffset()).isEqualTo(7);
+    }
+
+    @Test
+    void unexpectedExceptionInARetryFailsTheRequestAndLeavesNoTimer() {
+        publish(request(1, 1));
+        gateway.throwing = true;
+        gateway.elect(2);
+        gateway.pass(10);
+
+        assertFailed(0, ErrorCode.UNKNOWN_SERVER_ERROR, Outcome.UNKNOWN);
+        gateway.pass(60_000);
+        assertThat(gateway.openStreams).isZero();
+        assertThat(gateway.hasTimers()).isFalse();
+    }
+
     private void publishAs(String principal) {
         session = gateway.api.open(new CallContext(principal, "client", "", "CLIENT", Long.MAX_VALUE, ""));
         publish(request(1, 1));

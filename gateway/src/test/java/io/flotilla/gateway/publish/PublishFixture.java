@@ -56,6 +56,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     ProducerIdSource controller = () -> CompletableFuture.completedFuture(++producerIds);
 
     boolean controllerLost;
+    boolean throwing;
     private MetadataImage image = MetadataImage.EMPTY;
     private int leaderEpoch;
 
@@ -149,6 +150,9 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
 
     @Override
     public ProduceTransport.ProduceStream open(Endpoint broker, ProduceTransport.StreamListener listener) {
+        if (throwing) {
+            throw new IllegalStateException("a bug");
+        }
         openStreams++;
         return new ProduceTransport.ProduceStream() {
             @Override

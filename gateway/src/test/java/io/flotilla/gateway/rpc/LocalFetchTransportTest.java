@@ -15,10 +15,14 @@ import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.context.RejectedProducers;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.replication.ReplicaSessionIds;
+import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
+import io.flotilla.broker.request.api.data.ReplicaSelector;
+import io.flotilla.broker.request.api.data.RequestEvents;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.storage.Flusher;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.LogOffsets;
@@ -74,6 +78,7 @@ class LocalFetchTransportTest implements FetchTransport.StreamListener, LastCont
     private final MessagePool pool = new MessagePool(SLAB_BYTES, 1);
     private final LogReaders readers = new LogReaders(disk, loop);
     private final List<FetchTransport.FetchResult> responses = new ArrayList<>();
+    private boolean throwing;
     private PartitionLog log;
     private FetchTransport.FetchStream stream;
 
@@ -90,7 +95,17 @@ class LocalFetchTransportTest implements FetchTransport.StreamListener, LastCont
                 loop,
                 readers,
                 StreamLimits.defaults(),
-                "INTERNAL");
+                "INTERNAL",
+                new RequestEvents() {
+                    @Override
+                    public void onPartitionRead(TopicReference topic, long bytes) {
+                        if (throwing) {
+                            throw new IllegalStateException("a bug");
+                        }
+                    }
+                },
+                Authorizer.DISABLED,
+                ReplicaSelector.LEADER_ONLY);
         stream = new LocalFetchTransport(SELF, path, pool, CallContext.internal("test"), loop, true, null)
                 .open(SELF, this);
     }
@@ -168,6 +183,18 @@ class LocalFetchTransportTest implements FetchTransport.StreamListener, LastCont
         assertThat(responses.get(1).error().code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
         assertThat(reported).containsOnly(1L);
         responses.get(0).release().run();
+        assertThat(poolIsFree()).isTrue();
+    }
+
+    @Test
+    void unexpectedExceptionFailsTheFetchAndReleasesItsMemory() {
+        throwing = true;
+        fetch(0, SLAB_BYTES);
+        settle();
+
+        assertThat(responses)
+                .extracting(response -> response.error().code())
+                .containsExactly(ErrorCode.UNKNOWN_SERVER_ERROR);
         assertThat(poolIsFree()).isTrue();
     }
 

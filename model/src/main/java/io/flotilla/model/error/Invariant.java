@@ -1,6 +1,6 @@
 package io.flotilla.model.error;
 
-/** Asserts conditions that the code itself guarantees; a violation is a bug and stops the process. */
+/** Asserts conditions that the code itself guarantees; a violation is a bug. */
 public final class Invariant {
     private Invariant() {}
 
@@ -15,7 +15,7 @@ public final class Invariant {
         }
     }
 
-    /** A bug in Flotilla. Only the process's fatal error handler catches it, and halts. */
+    /** A bug in Flotilla. It halts the node, unless it is thrown in a call that owns no durable state. */
     public static final class InvariantBroken extends IllegalStateException {
         private static final long serialVersionUID = 1L;
 

@@ -18,7 +18,9 @@ public record BatchDefect(Kind kind, String message) {
         /** A checksum does not match: the bytes changed after they were written. */
         BAD_CRC,
         /** The payload does not decompress, or its records do not match the header. */
-        BAD_RECORDS
+        BAD_RECORDS,
+        /** The broker failed to validate or recompress the batch, which may be valid. */
+        INTERNAL_ERROR
     }
 
     @Override

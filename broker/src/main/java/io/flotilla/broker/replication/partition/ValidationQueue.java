@@ -1,11 +1,13 @@
 package io.flotilla.broker.replication.partition;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.replication.partition.context.Compressors;
 import io.flotilla.broker.replication.partition.context.PartitionContext;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendRequest;
 import io.flotilla.broker.replication.partition.request.ForwardingAppendCallback;
 import io.flotilla.broker.storage.segment.DecompressionLimit;
+import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.BatchView;
@@ -112,6 +114,17 @@ final class ValidationQueue {
         }
     }
 
+    /** Validation touches only the request, so an exception in it rejects the request and leaves the log running. */
+    private static BatchValidator.Result guarded(Supplier<BatchValidator.Result> validation) {
+        try {
+            return validation.get();
+        } catch (RuntimeException e) {
+            return new BatchValidator.Invalid(new BatchDefect(
+                    BatchDefect.Kind.INTERNAL_ERROR,
+                    CallFailures.toError("the validation of a batch", e).message()));
+        }
+    }
+
     private Compressors compressors() {
         return context.services().validators().compressors();
     }
@@ -189,7 +202,7 @@ final class ValidationQueue {
                     && codec.equals(loadedCodec)
                     && !cost.decompresses()
                     && cost.bytes() <= COMPRESSED_ON_LOOP_BYTES_MAX) {
-                result = recompress(codec);
+                result = guarded(() -> recompress(codec));
                 ready = true;
                 return;
             }
@@ -216,7 +229,7 @@ final class ValidationQueue {
 
         private void runOffLoop(Supplier<BatchValidator.Result> validation) {
             if (!request.context().expired(context.nowNanos())) {
-                result = validation.get();
+                result = guarded(validation);
             }
         }
 
@@ -274,7 +287,9 @@ final class ValidationQueue {
 
         void finish() {
             appender.append(
-                    request, this::validate, reservedBytes == 0 ? callback : releasing(reservedBytes, callback));
+                    request,
+                    () -> guarded(this::validate),
+                    reservedBytes == 0 ? callback : releasing(reservedBytes, callback));
             afterwards.forEach(Runnable::run);
         }
     }

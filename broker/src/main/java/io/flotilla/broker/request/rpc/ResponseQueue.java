@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.rpc;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.StatusErrors;
 import io.grpc.Metadata;
@@ -166,6 +167,18 @@ public final class ResponseQueue<A> {
 
     /** Returns whether a message was sent. */
     private boolean writeNext() {
+        try {
+            return writeNextOrThrow();
+        } catch (RuntimeException e) {
+            FlotillaError error = CallFailures.toError("a stream", e);
+            if (ending == null) { // otherwise ending the call has thrown, and would again
+                fail(error);
+            }
+            return false;
+        }
+    }
+
+    private boolean writeNextOrThrow() {
         Ending now = ending;
         if (ended || now != null) {
             end(now);
@@ -187,8 +200,17 @@ public final class ResponseQueue<A> {
             return false;
         }
         waiting.remove();
-        send(hooks.prepare(hooks.coalesce(next, waiting)));
+        send(prepare(hooks.coalesce(next, waiting)));
         return true;
+    }
+
+    private A prepare(A response) {
+        try {
+            return hooks.prepare(response);
+        } catch (RuntimeException e) {
+            hooks.onDropped(response);
+            throw e;
+        }
     }
 
     private void send(A response) {

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.replication.partition.context.PartitionSettings;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.request.Acks;
+import io.flotilla.broker.replication.partition.request.AppendRequest;
 import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.replication.partition.request.LogBounds;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.CodecLevel;
+import io.flotilla.model.record.KafkaBatchValidator;
 import io.flotilla.model.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -87,6 +91,34 @@ class AppendValidationTest {
 
         configure(Map.of("message.timestamp.before.max.ms", "0", "message.timestamp.type", "LogAppendTime"));
         assertThat(submit(TestBatches.idempotent(7, 1, 1)).get().baseOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void unexpectedExceptionRejectsOnlyItsAppend() {
+        fixture.partition.configure(
+                new PartitionTopicConfig(Durability.REPLICATED, 1_000, LogSettings.NONE, CodecLevel.of(Codec.GZIP)));
+        ByteBuffer corrupt = compressed(500);
+        corrupt.putLong(corrupt.limit() - Long.BYTES, -1);
+        var wronglyValid = new AppendRequest.KafkaOrigin(
+                corrupt.remaining(), new KafkaBatchValidator.Valid(500, 0, 0, 0, false), () -> true);
+        RecordingCallback<AppendResult> first = new RecordingCallback<>();
+        fixture.partition.append(
+                new AppendRequest(
+                        CallContext.internal("test"),
+                        Partition.ANY_EPOCH,
+                        Acks.LEADER,
+                        corrupt,
+                        null,
+                        wronglyValid,
+                        null),
+                first);
+        var second = submit(compressed(500));
+        while (!fixture.compressions.isEmpty()) {
+            run(fixture.compressions.remove());
+        }
+
+        assertRejected(first, ErrorCode.UNKNOWN_SERVER_ERROR);
+        assertThat(second.get().baseOffset()).isZero();
     }
 
     private void configure(Map<String, String> configs) {

@@ -17,10 +17,19 @@ class ResponseQueueTest {
     private final FakeCall<ProduceRequest, ProduceResponse> call = new FakeCall<>(LogServiceGrpc.getProduceMethod());
     private final List<Long> dropped = new ArrayList<>();
     private boolean mayGo = true;
+    private boolean throwing;
     private final ResponseQueue.Hooks<ProduceResponse> hooks = new ResponseQueue.Hooks<>() {
         @Override
         public boolean canSend(ProduceResponse response) {
             return mayGo;
+        }
+
+        @Override
+        public ProduceResponse prepare(ProduceResponse response) {
+            if (throwing) {
+                throw new IllegalStateException("a bug");
+            }
+            return response;
         }
 
         @Override
@@ -157,6 +166,17 @@ class ResponseQueueTest {
                     .isSorted();
         }
         assertThat(dropped).isEmpty();
+    }
+
+    @Test
+    void unexpectedExceptionEndsTheCallAndDropsItsResponses() {
+        throwing = true;
+        writer.enqueue(newResponse(1));
+        writer.enqueue(newResponse(2));
+        writer.sendOne();
+
+        assertThat(call.closed.getCode()).isEqualTo(Status.Code.INTERNAL);
+        assertThat(dropped).containsExactly(1L, 2L);
     }
 
     private List<Long> sent() {

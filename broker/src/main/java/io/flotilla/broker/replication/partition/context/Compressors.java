@@ -70,9 +70,14 @@ public final class Compressors {
     public <T> T withCompressor(Function<Compressor, T> work) {
         Compressor pooled = idle.poll();
         Compressor compressor = pooled == null ? new Compressor() : pooled;
-        T result = work.apply(compressor);
-        idle.push(compressor);
-        return result;
+        try {
+            T result = work.apply(compressor);
+            idle.push(compressor);
+            return result;
+        } catch (RuntimeException e) {
+            compressor.close(); // it may hold part of this batch
+            throw e;
+        }
     }
 
     /** The partitions bound the number of waiting tasks. */

@@ -184,6 +184,7 @@ public final class PartitionErrors {
             case TRUNCATED, NOT_CANONICAL, MALFORMED, BAD_CRC -> ErrorCode.CORRUPT_MESSAGE;
             case TOO_LARGE -> ErrorCode.MESSAGE_TOO_LARGE;
             case BAD_FIELD, BAD_RECORDS -> ErrorCode.INVALID_RECORD;
+            case INTERNAL_ERROR -> ErrorCode.UNKNOWN_SERVER_ERROR;
             case UNKNOWN_CODEC -> ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
         };
         return notApplied(code, defect.message());

@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.data;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.FetchParams;
@@ -138,7 +139,9 @@ public final class LagMeter {
 
         private void read(FetchResult response, long end) {
             try {
-                path.readers().cached().execute(() -> readHeader(response, end));
+                path.readers()
+                        .cached()
+                        .execute(CallFailures.guard("a lag query", () -> readHeader(response, end), this::fail));
             } catch (RejectedExecutionException e) {
                 response.records().close();
                 fail(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "the broker is shutting down"));

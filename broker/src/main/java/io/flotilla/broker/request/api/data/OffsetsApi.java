@@ -2,6 +2,7 @@ package io.flotilla.broker.request.api.data;
 
 import static io.flotilla.model.security.AclOperation.DESCRIBE;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.EpochEndParams;
@@ -163,7 +164,9 @@ public final class OffsetsApi {
                             result.accept(failure == null ? result(all) : notFound(StatusErrors.ofFailure(failure))));
         };
         try {
-            path.readers().executor(view, view.logStart(), ReadClass.LOOKUP).execute(look);
+            path.readers()
+                    .executor(view, view.logStart(), ReadClass.LOOKUP)
+                    .execute(CallFailures.guard("an offset search", look, error -> result.accept(notFound(error))));
         } catch (RejectedExecutionException e) {
             result.accept(
                     notFound(FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "the broker is shutting down")));

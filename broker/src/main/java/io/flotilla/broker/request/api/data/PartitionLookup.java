@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.data;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
@@ -7,7 +8,6 @@ import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.api.data.PartitionResolver.Availability;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -92,7 +92,10 @@ public final class PartitionLookup {
             }
         }
         waiting.removeIf(Lookup::isResolved);
-        resolved.forEach(Lookup::complete);
+        for (Lookup lookup : resolved) {
+            CallFailures.guard("a delayed request", lookup::complete, lookup.reply::onFailure)
+                    .run();
+        }
         if (unfinished.addAndGet(-resolved.size()) > 0) {
             ports.loop().after(RETRY_NANOS, this::retry);
         }
@@ -124,13 +127,13 @@ public final class PartitionLookup {
         }
 
         boolean resolve() {
-            if (mayAppear() && clock.nanos() - untilNanos < 0) {
-                return false;
-            }
             try {
+                if (mayAppear() && clock.nanos() - untilNanos < 0) {
+                    return false;
+                }
                 found = write ? partitions.findToWrite(topic, partition) : partitions.find(topic, partition);
-            } catch (FlotillaException e) {
-                error = e.error();
+            } catch (RuntimeException e) {
+                error = CallFailures.toError("a partition lookup", e);
             }
             return true;
         }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.api.metadata;
 
+import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
@@ -85,10 +86,7 @@ public final class WatchManager implements MetadataListener {
 
     private void inTurns(Iterator<Watcher> remaining, Consumer<Watcher> action, Runnable onDone) {
         for (int i = 0; i < WATCHERS_PER_TURN && remaining.hasNext(); i++) {
-            Watcher watcher = remaining.next();
-            if (watchers.contains(watcher)) {
-                action.accept(watcher);
-            }
+            serve(remaining.next(), action);
         }
         if (remaining.hasNext()) {
             loop.execute(() -> inTurns(remaining, action, onDone));
@@ -110,21 +108,30 @@ public final class WatchManager implements MetadataListener {
     /** Serves a watch until its client cancels. */
     void watch(Watcher watcher, WatchSink stream) {
         stream.setHandlers(
-                () -> loop.execute(() -> {
-                    if (watchers.contains(watcher)) {
-                        pump(watcher);
-                    }
-                }),
-                () -> loop.execute(() -> {
-                    if (watchers.remove(watcher)) {
-                        usedBytes -= watcher.sizeBytes;
-                    }
-                    if (watcher.queued != null) {
-                        watcher.queued.cancel(false);
-                    }
-                    count = watchers.size();
-                }));
+                () -> loop.execute(() -> serve(watcher, this::pump)), () -> loop.execute(() -> remove(watcher)));
         loop.execute(() -> add(watcher, stream));
+    }
+
+    /** Does nothing if the watch has ended. An exception ends only this watch. */
+    private void serve(Watcher watcher, Consumer<Watcher> action) {
+        try {
+            if (watchers.contains(watcher)) {
+                action.accept(watcher);
+            }
+        } catch (RuntimeException e) {
+            remove(watcher);
+            watcher.fail(CallFailures.toError("a metadata watch", e));
+        }
+    }
+
+    private void remove(Watcher watcher) {
+        if (watchers.remove(watcher)) {
+            usedBytes -= watcher.sizeBytes;
+        }
+        if (watcher.queued != null) {
+            watcher.queued.cancel(false);
+        }
+        count = watchers.size();
     }
 
     private void add(Watcher watcher, WatchSink stream) {
@@ -155,7 +162,7 @@ public final class WatchManager implements MetadataListener {
         }
         watchers.add(watcher);
         count = watchers.size();
-        pump(watcher);
+        serve(watcher, this::pump);
     }
 
     private void pump(Watcher watcher) {
@@ -176,11 +183,11 @@ public final class WatchManager implements MetadataListener {
         CompletableFuture<Watcher> turn = large.submit(messages.partitions(), () -> watcher);
         watcher.queued = turn;
         CompletableFutures.logFailure(
-                turn.thenRun(() -> {
+                turn.thenRun(() -> serve(watcher, same -> {
                     watcher.queued = null;
                     watcher.sendNext(messages, controllerId.getAsInt());
                     pump(watcher);
-                }),
+                })),
                 LOG,
                 "sending metadata revision",
                 messages.revision());

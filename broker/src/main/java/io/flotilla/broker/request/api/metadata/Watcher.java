@@ -2,6 +2,7 @@ package io.flotilla.broker.request.api.metadata;
 
 import com.google.common.collect.ImmutableSortedSet;
 import com.google.protobuf.ByteString;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -135,6 +136,10 @@ final class Watcher {
                     .toByteString());
         }
         sentRecently = false;
+    }
+
+    void fail(FlotillaError error) {
+        stream.fail(error);
     }
 
     private void send(ByteString message) {

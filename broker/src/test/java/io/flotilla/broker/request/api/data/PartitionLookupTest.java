@@ -132,6 +132,25 @@ class PartitionLookupTest {
         assertThat(replies).hasSize(PartitionLookup.WAITING_MAX + 1).endsWith("a LEADER_NOT_AVAILABLE");
     }
 
+    @Test
+    void unexpectedExceptionFailsOnlyItsLookup() {
+        image = cluster.image();
+        lookup.find(
+                BY_NAME,
+                0,
+                loop.nanos() + 300_000_000L,
+                ResultCallback.of(
+                        partition -> {
+                            throw new IllegalStateException("a bug");
+                        },
+                        error -> replies.add("a " + error.code())));
+        find("b", BY_NAME);
+        hasLog = () -> true;
+        loop.pass(5);
+
+        assertThat(replies).containsExactly("a UNKNOWN_SERVER_ERROR", "b");
+    }
+
     private void find(String name, TopicReference topic) {
         lookup.findToWrite(
                 topic,

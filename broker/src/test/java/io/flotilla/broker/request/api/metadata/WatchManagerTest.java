@@ -11,6 +11,7 @@ import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.MetadataImage;
@@ -19,6 +20,7 @@ import io.flotilla.proto.v1.WatchRequest;
 import io.flotilla.proto.v1.WatchResponse;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -136,6 +138,30 @@ class WatchManagerTest {
         assertThatThrownBy(this::watch).hasMessageContaining("limit of 20480 watches");
     }
 
+    @Test
+    void unexpectedExceptionEndsOnlyItsWatch() {
+        createOrders(1);
+        Sink healthy = watch("orders");
+        List<ErrorCode> errors = new ArrayList<>();
+        Sink failing = new Sink() {
+            @Override
+            public void fail(FlotillaError error) {
+                errors.add(error.code());
+            }
+        };
+        manager.watch(
+                new Watcher(WatchRequest.getDefaultInstance(), failing, ClientListener.DEFAULT, topic -> {
+                    throw new IllegalStateException("a bug");
+                }),
+                failing);
+        loop.run();
+        apply(new PartitionSet(Cluster.ORDERS, 0, Cluster.led(2, 1, 1)));
+
+        assertThat(errors).containsExactly(ErrorCode.UNKNOWN_SERVER_ERROR);
+        assertThat(manager.count()).isEqualTo(1);
+        assertThat(healthy.responses).isEqualTo(2);
+    }
+
     private void createOrders(int partitions) {
         manager = new WatchManager(loop, () -> 1, new MemoryBudget(64 << 20, 10_000, loop));
         manager.onChange(Cluster.change(Cluster.threeBrokers()));
@@ -159,7 +185,7 @@ class WatchManagerTest {
         return sink;
     }
 
-    private static final class Sink implements WatchSink {
+    private static class Sink implements WatchSink {
         Runnable onCancel = () -> {};
         int responses;
         ByteString last = ByteString.EMPTY;
