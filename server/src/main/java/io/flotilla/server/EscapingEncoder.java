@@ -7,16 +7,20 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.StackTraceElementProxy;
 import ch.qos.logback.core.pattern.PatternLayoutEncoderBase;
+import io.flotilla.broker.request.security.AuditLog;
+import io.flotilla.model.error.ErrorText;
 import io.flotilla.server.input.ErrorMessages;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A pattern encoder whose {@code %msg} and {@code %ex} escape control and invisible characters, so that client input in
- * a message or an exception cannot forge a log line. The server's and the CLI's Logback configurations use it.
- * Thread-safe.
+ * a message or an exception cannot forge a log line. The server's and the CLI's Logback configurations use it. It also
+ * abbreviates long messages. Thread-safe.
  */
 public final class EscapingEncoder extends PatternLayoutEncoderBase<ILoggingEvent> {
+    private static final int MESSAGE_CHARS_MAX = 8_000;
+
     @Override
     public void start() {
         var escaping = new PatternLayout();
@@ -29,10 +33,16 @@ public final class EscapingEncoder extends PatternLayoutEncoderBase<ILoggingEven
         super.start();
     }
 
+    private static String printable(String message) {
+        return ErrorMessages.escape(ErrorText.abbreviate(message, MESSAGE_CHARS_MAX));
+    }
+
     private static final class EscapedMessage extends MessageConverter {
         @Override
         public String convert(ILoggingEvent event) {
-            return ErrorMessages.escape(String.valueOf(super.convert(event)));
+            String message = String.valueOf(super.convert(event));
+            // The audit log bounds its own values, and must show every grant.
+            return AuditLog.LOGGER.equals(event.getLoggerName()) ? ErrorMessages.escape(message) : printable(message);
         }
     }
 
@@ -46,7 +56,7 @@ public final class EscapingEncoder extends PatternLayoutEncoderBase<ILoggingEven
     private record EscapedThrowable(IThrowableProxy throwable) implements IThrowableProxy {
         @Override
         public String getMessage() {
-            return ErrorMessages.escape(String.valueOf(throwable.getMessage()));
+            return printable(String.valueOf(throwable.getMessage()));
         }
 
         @Override

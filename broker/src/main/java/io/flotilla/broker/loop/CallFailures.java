@@ -17,7 +17,7 @@ public final class CallFailures {
     private CallFailures() {}
 
     /**
-     * Logs any exception but a FlotillaException, as a bug. Its error is not retriable, since a retry would repeat it.
+     * Logs any exception but a FlotillaException, as a bug.
      *
      * @param call such as "a Receive request"
      */

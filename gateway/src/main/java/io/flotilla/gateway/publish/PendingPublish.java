@@ -1,7 +1,7 @@
 package io.flotilla.gateway.publish;
 
-import com.google.common.base.Ascii;
 import com.google.common.primitives.ImmutableIntArray;
+import io.flotilla.model.error.ErrorText;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.wire.Errors;
@@ -147,7 +147,7 @@ final class PendingPublish {
 
     /** Drops the leader hint: the caller may use any broker. */
     private static Error toMessage(FlotillaError error, String prefix, Outcome outcome) {
-        String message = prefix + Ascii.truncate(error.message(), MESSAGE_CHARS_MAX, "...");
+        String message = prefix + ErrorText.abbreviate(error.message(), MESSAGE_CHARS_MAX);
         return Errors.toMessage(
                 new FlotillaError(error.code(), message, outcome, Optional.empty(), error.retryAfterMs()));
     }

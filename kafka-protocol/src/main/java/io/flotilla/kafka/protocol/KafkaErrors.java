@@ -1,7 +1,7 @@
 package io.flotilla.kafka.protocol;
 
-import com.google.common.base.Ascii;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.ErrorText;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
@@ -128,7 +128,7 @@ public final class KafkaErrors {
     }
 
     public static String message(FlotillaError error) {
-        return Ascii.truncate(error.message(), MESSAGE_CHARS_MAX, "...");
+        return ErrorText.abbreviate(error.message(), MESSAGE_CHARS_MAX);
     }
 
     public static FlotillaError of(io.flotilla.proto.v1.Error error) {

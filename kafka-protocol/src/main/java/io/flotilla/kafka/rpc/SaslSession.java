@@ -137,7 +137,7 @@ final class SaslSession {
             }
             failed = true;
             return response.setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
-                    .setErrorMessage(error.message());
+                    .setErrorMessage(KafkaErrors.message(error));
         });
     }
 

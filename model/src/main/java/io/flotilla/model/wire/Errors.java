@@ -3,12 +3,14 @@ package io.flotilla.model.wire;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.ErrorText;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.proto.v1.Error;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Converts errors to and from the message that responses carry. */
 public final class Errors {
@@ -17,7 +19,16 @@ public final class Errors {
 
     private Errors() {}
 
+    /** Abbreviates a long message. */
     public static Error toMessage(FlotillaError error) {
+        return abbreviate(toStoredMessage(error));
+    }
+
+    /**
+     * For a response that the controller caches in the metadata, where voters of all versions must store the same
+     * bytes.
+     */
+    public static Error toStoredMessage(FlotillaError error) {
         Error.Builder message = Error.newBuilder()
                 .setCode(error.code().number())
                 .setReason(error.code().name())
@@ -56,25 +67,47 @@ public final class Errors {
     }
 
     /** Sets the outcome of every error in a protobuf message, at any depth, to UNKNOWN. Returns other values as is. */
-    @SuppressWarnings("unchecked") // a message's builder builds the same type
     public static <R> R withUnknownOutcomes(R response) {
-        if (response instanceof Error error && error.getCode() != 0) {
-            return (R) error.toBuilder()
-                    .setOutcome(io.flotilla.proto.v1.Outcome.OUTCOME_UNKNOWN)
-                    .build();
-        } else if (response instanceof Message message) {
-            Message.Builder copy = message.toBuilder();
-            message.getAllFields()
-                    .forEach((field, value) -> copy.setField(
-                            field,
-                            value instanceof List<?> items
-                                    ? items.stream()
-                                            .map(Errors::withUnknownOutcomes)
-                                            .toList()
-                                    : withUnknownOutcomes(value)));
-            return (R) copy.build();
+        return mapErrors(
+                response,
+                error -> error.toBuilder()
+                        .setOutcome(io.flotilla.proto.v1.Outcome.OUTCOME_UNKNOWN)
+                        .build());
+    }
+
+    /** Abbreviates every error in a protobuf message, at any depth. Returns other values as is. */
+    public static <R> R withAbbreviatedMessages(R response) {
+        return response instanceof Message message && message.getSerializedSize() > ErrorText.CHARS_MAX
+                ? mapErrors(response, Errors::abbreviate)
+                : response;
+    }
+
+    private static Error abbreviate(Error error) {
+        return error.getMessage().length() <= ErrorText.CHARS_MAX
+                ? error
+                : error.toBuilder()
+                        .setMessage(ErrorText.abbreviate(error.getMessage()))
+                        .build();
+    }
+
+    /** Copies only the messages that change. */
+    @SuppressWarnings("unchecked") // a message's builder builds the same type
+    private static <R> R mapErrors(R value, UnaryOperator<Error> change) {
+        if (value instanceof Error error && error.getCode() != 0) {
+            return (R) change.apply(error);
+        } else if (value instanceof List<?> items) {
+            return (R) items.stream().map(item -> mapErrors(item, change)).toList();
+        } else if (value instanceof Message message) {
+            Message result = message;
+            for (var field : message.getAllFields().entrySet()) {
+                Object mapped = mapErrors(field.getValue(), change);
+                if (!mapped.equals(field.getValue())) {
+                    result = result.toBuilder().setField(field.getKey(), mapped).build();
+                }
+            }
+            return (R) result;
         }
-        return response;
+        return value;
     }
 
     static Duration duration(long ms) {

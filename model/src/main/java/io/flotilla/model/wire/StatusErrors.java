@@ -6,6 +6,7 @@ import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorKind;
+import io.flotilla.model.error.ErrorText;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.LeaderHint;
@@ -23,6 +24,9 @@ public final class StatusErrors {
     /** ErrorInfo's domain of every Flotilla error. */
     public static final String DOMAIN = "flotilla";
 
+    /** A character that needs percent-encoding takes up to 13 bytes: 9 in the status, and 4 in its details. */
+    private static final int ENCODED_CHARS_MAX = 500;
+
     private StatusErrors() {}
 
     public static StatusRuntimeException toStatus(FlotillaError error) {
@@ -37,7 +41,7 @@ public final class StatusErrors {
                         .putMetadata("leader_epoch", Integer.toString(hint.leaderEpoch())));
         com.google.rpc.Status.Builder status = com.google.rpc.Status.newBuilder()
                 .setCode(statusCode(error.code().kind()).value())
-                .setMessage(error.message())
+                .setMessage(fitTrailers(error.message()))
                 .addDetails(Any.pack(info.build()));
         if (error.retryAfterMs() > 0) {
             status.addDetails(Any.pack(RetryInfo.newBuilder()
@@ -45,6 +49,13 @@ public final class StatusErrors {
                     .build()));
         }
         return StatusProto.toStatusRuntimeException(status.build());
+    }
+
+    /** A stock client accepts 8 KiB of trailers, and reports a protocol error in place of a longer status. */
+    private static String fitTrailers(String message) {
+        String text = ErrorText.abbreviate(message);
+        long encoded = text.chars().filter(c -> c < ' ' || c >= '~' || c == '%').count();
+        return encoded <= ENCODED_CHARS_MAX / 4 ? text : ErrorText.abbreviate(text, ENCODED_CHARS_MAX);
     }
 
     /** The status for any failure of a call: a FlotillaException keeps its error, anything else is a server error. */

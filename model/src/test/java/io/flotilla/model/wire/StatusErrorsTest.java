@@ -7,9 +7,13 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
 import io.grpc.Status;
+import io.grpc.protobuf.StatusProto;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StatusErrorsTest {
     @ParameterizedTest
@@ -31,5 +35,22 @@ class StatusErrorsTest {
 
         assertThat(error.outcome()).isEqualTo(Outcome.UNKNOWN);
         assertThat(error.message()).contains(code.name());
+    }
+
+    /** Stock clients accept 8 KiB of trailers. The message is percent-encoded there, and the details are in base64. */
+    @ParameterizedTest
+    @ValueSource(strings = {"x", "%", "\n", "题", "😀"})
+    void statusThatQuotesALongInputFitsTheTrailers(String character) {
+        var status = StatusErrors.toStatus(FlotillaError.notApplied(
+                ErrorCode.INVALID_REQUEST, "topic " + character.repeat(50_000) + " does not exist"));
+
+        String message = StatusErrors.ofFailure(status).message();
+        assertThat(URLEncoder.encode(message, StandardCharsets.UTF_8).length()
+                        + StatusProto.fromThrowable(status).getSerializedSize() * 4 / 3)
+                .isLessThan(7 << 10);
+        assertThat(message)
+                .startsWith("topic ")
+                .contains(character + "..." + character)
+                .endsWith(" does not exist");
     }
 }

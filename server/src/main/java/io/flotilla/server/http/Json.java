@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.io.SerializedString;
 import com.google.protobuf.ByteString;
+import io.flotilla.model.error.ErrorText;
 import io.flotilla.model.error.FlotillaError;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -51,7 +52,7 @@ public final class Json {
         json.writeObjectFieldStart(field);
         json.writeStringField("reason", error.code().name());
         json.writeNumberField("code", error.code().number());
-        json.writeStringField("message", error.message());
+        json.writeStringField("message", ErrorText.abbreviate(error.message()));
         json.writeStringField("outcome", error.outcome().name());
         json.writeEndObject();
     }

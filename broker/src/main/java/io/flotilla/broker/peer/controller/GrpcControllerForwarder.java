@@ -1,6 +1,7 @@
 package io.flotilla.broker.peer.controller;
 
 import com.google.common.util.concurrent.ListenableFuture;
+import io.flotilla.broker.loop.CallLoop;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.model.call.CallContext;
@@ -9,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AdministerRequest;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
@@ -159,18 +161,20 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
         LongFunction<CompletionStage<P>> attempt = timeoutMs -> controller.attemptOn(
                 channel -> call.apply(newStub.apply(channel).withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)),
                 response -> Optional.empty(),
-                response -> response);
+                Errors::withAbbreviatedMessages);
         long untilNanos = caller.deadlineNanos() == Long.MAX_VALUE
                 ? clock.nanos() + DEFAULT_TIMEOUT_NANOS
                 : caller.deadlineNanos();
         Forwarded<P> forwarded = new Forwarded<>(attempt, untilNanos);
-        loop.execute(forwarded::attempt);
+        forwarded.steps.execute(forwarded::attempt);
         return forwarded.result;
     }
 
     /** An in-flight request. Owned by the loop, until a response completes it on the transport's thread. */
     private final class Forwarded<P> {
         private final CompletableFuture<P> result = new CompletableFuture<>();
+        private final ControlLoop steps = new CallLoop(
+                loop, "a request to the controller", error -> result.completeExceptionally(error.exception()));
         /** Makes one attempt with the given timeout in milliseconds. */
         private final LongFunction<CompletionStage<P>> call;
 
@@ -192,7 +196,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
                 if (failure == null) {
                     result.complete(retry.onResponse(response));
                 } else {
-                    loop.execute(() -> failed(StatusErrors.ofFailure(failure)));
+                    steps.execute(() -> failed(StatusErrors.ofFailure(failure)));
                 }
             });
         }
@@ -204,7 +208,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
                 result.completeExceptionally(retry.finalError(error).exception());
                 return;
             }
-            loop.after(retry.waitNanos(clock.nanos()), this::attempt);
+            steps.after(retry.waitNanos(clock.nanos()), this::attempt);
         }
     }
 }

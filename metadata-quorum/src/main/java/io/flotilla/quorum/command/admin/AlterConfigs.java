@@ -31,7 +31,7 @@ final class AlterConfigs {
         AlterConfigsResponse.Builder response = AlterConfigsResponse.newBuilder();
         for (ConfigAlteration alteration : request.getAlterationsList()) {
             AlterConfigsResult.Builder result = AlterConfigsResult.newBuilder().setResource(alteration.getResource());
-            alter(draft, alteration).map(Errors::toMessage).ifPresent(result::setError);
+            alter(draft, alteration).map(Errors::toStoredMessage).ifPresent(result::setError);
             response.addResults(result);
         }
         return new Administration.Result(

@@ -42,7 +42,7 @@ final class CreatePartitions {
             }
             CreatePartitionsResult.Builder result =
                     CreatePartitionsResult.newBuilder().setTopic(requested.getTopic());
-            invalid.map(Errors::toMessage).ifPresent(result::setError);
+            invalid.map(Errors::toStoredMessage).ifPresent(result::setError);
             response.addResults(result);
         }
         return new Administration.Result(

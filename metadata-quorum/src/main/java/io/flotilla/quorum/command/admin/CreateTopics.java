@@ -62,7 +62,7 @@ public final class CreateTopics {
             }
             CreateTopicResult.Builder result = CreateTopicResult.newBuilder().setName(topic.getName());
             if (invalid.isPresent()) {
-                result.setError(Errors.toMessage(invalid.get()));
+                result.setError(Errors.toStoredMessage(invalid.get()));
             } else {
                 result.setTopic(Topic.newBuilder().setName(topic.getName()).setId(topic.getId()));
             }

@@ -80,7 +80,7 @@ public final class DeleteTopics {
     }
 
     private static DeleteTopicResult refused(DeleteTopicResult.Builder result, ErrorCode code, String message) {
-        return result.setError(Errors.toMessage(FlotillaError.notApplied(code, message)))
+        return result.setError(Errors.toStoredMessage(FlotillaError.notApplied(code, message)))
                 .build();
     }
 

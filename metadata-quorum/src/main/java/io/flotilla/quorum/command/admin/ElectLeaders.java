@@ -78,7 +78,7 @@ final class ElectLeaders {
                 .setPartition(number)
                 .setLeader(PartitionState.NO_LEADER);
         if (found.isEmpty()) {
-            return result.setError(Errors.toMessage(NamedPartitions.missing(draft.image(), topicName, number)))
+            return result.setError(Errors.toStoredMessage(NamedPartitions.missing(draft.image(), topicName, number)))
                     .build();
         }
         TopicImage topic = draft.image().topics().named(topicName).orElseThrow();
@@ -134,7 +134,7 @@ final class ElectLeaders {
         int preferred = preferred(state);
         Optional<FlotillaError> invalid = validatePreferredElection(draft, topic, number);
         if (invalid.isPresent()) {
-            return result.setError(Errors.toMessage(invalid.get())).build();
+            return result.setError(Errors.toStoredMessage(invalid.get())).build();
         }
         draft.apply(topic, number, draft.changeOf(topic.settings(), state).planNextLeader(preferred));
         return result.setLeader(preferred).setMoving(true).build();
@@ -166,6 +166,6 @@ final class ElectLeaders {
     }
 
     private static ElectionResult.Builder refused(ElectionResult.Builder result, ErrorCode code, String message) {
-        return result.setError(Errors.toMessage(FlotillaError.notApplied(code, message)));
+        return result.setError(Errors.toStoredMessage(FlotillaError.notApplied(code, message)));
     }
 }

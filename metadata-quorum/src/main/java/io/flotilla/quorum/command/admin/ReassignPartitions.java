@@ -25,7 +25,7 @@ final class ReassignPartitions {
             PartitionReassignmentResult.Builder result = PartitionReassignmentResult.newBuilder()
                     .setTopic(requested.getTopic())
                     .setPartition(requested.getPartition());
-            reassign(draft, requested, limit).map(Errors::toMessage).ifPresent(result::setError);
+            reassign(draft, requested, limit).map(Errors::toStoredMessage).ifPresent(result::setError);
             response.addResults(result);
         }
         return new Administration.Result(
