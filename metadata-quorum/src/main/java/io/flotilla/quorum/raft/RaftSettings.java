@@ -98,9 +98,10 @@ final class RaftSettings {
                 properties, millis(timing.timeoutMsMax() + SilenceDetector.ELECTION_EXTENSION_MS_MAX));
         // The default gives a new voter three election timeouts.
         RaftServerConfigKeys.setStagingTimeout(properties, TimeDuration.valueOf(STAGING_SECONDS, TimeUnit.SECONDS));
-        // After a JVM pause this long, Ratis closes the group permanently. The default is too short for a suspended
-        // laptop.
-        RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(10, TimeUnit.MINUTES));
+        // After a JVM pause this long, Ratis closes the group permanently. Raft is safe under any pause, and a laptop
+        // or
+        // VM may be suspended for days.
+        RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(Long.MAX_VALUE, TimeUnit.NANOSECONDS));
     }
 
     private static void requests(RaftProperties properties) {

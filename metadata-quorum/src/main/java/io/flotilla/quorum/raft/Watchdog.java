@@ -19,9 +19,8 @@ final class Watchdog implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
     private static final String CLOSED_ITSELF =
-            "The Raft group of this node closed itself: its log failed, or the process was paused"
-                    + " for more than ten minutes. Free space and check the disk of metadata.log.dir, then"
-                    + " restart this node.";
+            "The Raft group of this node closed itself, because its log failed. Free space and check the disk of"
+                    + " metadata.log.dir, then restart this node.";
     private static final String REMOVED =
             "This node was removed from the metadata quorum. Remove controller from process.roles"
                     + " before restarting it. To add it again, empty its metadata directory and start it"
@@ -107,7 +106,7 @@ final class Watchdog implements AutoCloseable {
         }
     }
 
-    /** Stops the node if Ratis closed the group by itself: after a removal, a failed apply or a very long pause. */
+    /** Stops the node if Ratis closed the group by itself: after a removal, a disk error or a failed apply. */
     private void stopIfDivisionDied() {
         LifeCycle.State state = node.lifeCycle();
         if (!state.isClosingOrClosed() && state != LifeCycle.State.EXCEPTION) {

@@ -41,7 +41,7 @@ class RaftSettingsTest {
         "raft.server.rpc.first-election.timeout.min, 300ms",
         "raft.server.rpc.first-election.timeout.max, 800ms",
         "raft.server.leaderelection.leader.step-down.wait-time, 2500ms",
-        "raft.server.close.threshold, 10min",
+        "raft.server.close.threshold, 9223372036854775807ns",
         "raft.server.read.option, LINEARIZABLE",
         "raft.server.read.timeout, 3s",
         "raft.server.write.element-limit, 4096",
