@@ -10,6 +10,7 @@ import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.metrics.Readings;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslCertificateException;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -51,6 +52,12 @@ final class NodeTls {
     private volatile String reloadFailure = "";
 
     NodeTls(SecurityConfig config, SecurityConfig.Stores stores, Clock clock) throws IOException {
+        if (!OpenSsl.isAvailable()) {
+            LOG.warn(
+                    "BoringSSL did not load; using the JDK's slower TLS. If java.io.tmpdir {} is read-only or"
+                            + " noexec, set -Djava.io.tmpdir in FLOTILLA_OPTS",
+                    System.getProperty("java.io.tmpdir"));
+        }
         this.nodeAttributes = attributes(new X500Principal(config.nodeSubject()));
         this.hasTrustStore = stores.trustStore().isSet();
         boolean mutual = config.protocols().internal().isTls() && stores.equals(config.stores());

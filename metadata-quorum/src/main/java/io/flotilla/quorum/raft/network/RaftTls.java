@@ -41,7 +41,15 @@ public record RaftTls(KeyManager keys, TrustManager trust, boolean dialsTls, boo
     public Parameters parameters() throws SSLException {
         var parameters = new Parameters();
         if (dialsTls) {
-            GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(keys, trust, true));
+            // By default Ratis insists on OpenSSL, which does not load from a noexec temporary directory.
+            GrpcConfigKeys.TLS.setConf(
+                    parameters,
+                    GrpcTlsConfig.newBuilder()
+                            .setKeyManager(keys)
+                            .setTrustManager(trust)
+                            .setMutualTls(true)
+                            .setSslProvider(SslContext.defaultServerProvider())
+                            .build());
         }
         SslContext context = GrpcSslContexts.configure(SslContextBuilder.forServer(keys))
                 .trustManager(trust)
