@@ -233,7 +233,7 @@ final class Membership {
             return new QuorumChange(
                     Verdict.FAILED,
                     "the new voter did not replicate the log for " + RaftSettings.STAGING_SECONDS
-                            + " s and was not added; see its own log for the reason");
+                            + " s, or was removed meanwhile, and was not added; see its own log for the reason");
         }
         if (error instanceof ReconfigurationInProgressException || error instanceof SetConfigurationException) {
             return pending();

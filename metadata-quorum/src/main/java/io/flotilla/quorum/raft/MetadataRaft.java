@@ -223,6 +223,11 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
                 .thenCompose(this::confirm);
     }
 
+    /** Fails the {@link #addVoter} of this node, and completes with true, if the node is still an observer. */
+    public CompletableFuture<Boolean> cancelAddition(int nodeId) {
+        return CompletableFuture.supplyAsync(() -> node.cancelAddition(nodeId), runtime.pool());
+    }
+
     /** The INTERNAL listener of a voter that joined the running quorum; empty for an initial voter. */
     public Optional<String> internalEndpoint(int nodeId) {
         return node.internalEndpoint(nodeId);

@@ -337,6 +337,11 @@ final class RaftNode {
         return leads() ? membership.add(voter, internalEndpoint, adminCalls.getAndIncrement()) : notLeader();
     }
 
+    /** Blocks while Ratis holds its lock. */
+    boolean cancelAddition(int nodeId) {
+        return StagedAddition.cancel(division, Peers.id(nodeId));
+    }
+
     /**
      * Blocks until the voter is removed or the change fails. A leader that removed itself would close before it could
      * respond, so it transfers leadership and the caller retries on the new leader.

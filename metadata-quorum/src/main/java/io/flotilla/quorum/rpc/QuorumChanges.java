@@ -113,9 +113,24 @@ public final class QuorumChanges {
         return Voter.parse(node + "@" + identity.getRaftEndpoint());
     }
 
+    /** Cancels the node's addition first: a voter that restarts while it rejoins begins with its own removal. */
     CompletionStage<Step> remove(int node, ByteString requestId) {
-        return run(
-                new Purpose("the removal of node " + node, requestId), () -> raft.removeVoter(node, TRANSFER_TIMEOUT));
+        return cancelAddition(node)
+                .thenCompose(cancelled -> run(
+                        new Purpose("the removal of node " + node, requestId),
+                        () -> raft.removeVoter(node, TRANSFER_TIMEOUT)));
+    }
+
+    /** Completes with true only once the addition has ended, so that the next change can start. */
+    private synchronized CompletionStage<Boolean> cancelAddition(int node) {
+        Running now = running;
+        if (now == null || now.end().isDone()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return raft.cancelAddition(node)
+                .thenCompose(cancelled -> cancelled
+                        ? now.end().handle((change, failure) -> true)
+                        : CompletableFuture.completedFuture(false));
     }
 
     CompletionStage<Step> transfer(int node, ByteString requestId) {
@@ -146,7 +161,7 @@ public final class QuorumChanges {
         if (now != null && !now.end().isDone()) {
             throw refused(now.purpose().text()
                     + " is in progress and only one quorum change is allowed at a time; wait for it to"
-                    + " complete. To cancel an addition, stop the new node: it is dropped after one minute");
+                    + " complete. To cancel an addition, run remove-controller for the new node");
         }
         if (!raft.isLeader()) {
             throw hints.notController("only the leader can change the quorum").exception();

@@ -15,6 +15,7 @@ import io.flotilla.proto.v1.QuorumChangeState;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.quorum.command.ControllerState;
 import io.flotilla.quorum.feed.CommittedMetadata;
+import io.flotilla.quorum.raft.Await;
 import io.flotilla.quorum.raft.LeadershipListener;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.RaftRuntime;
@@ -148,6 +149,23 @@ class QuorumChangesTest {
 
         joiningNode.complete(introduction(3, raft.quorumId()));
         assertThat(rejection(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("belongs to node 3");
+    }
+
+    @Test
+    void removingTheNodeThatIsBeingAddedCancelsItsAddition() {
+        joiningNode.complete(introduction(2, raft.quorumId()));
+        changes.add(2, "127.0.0.1:9", FIRST);
+        Await.until("node 2 is an observer", () -> !raft.status().observers().isEmpty());
+        long term = raft.status().term();
+        assertThat(rejection(changes.remove(3, SECOND)).message()).contains("the addition of node 2 is in progress");
+
+        Await.until(
+                "the removal completes",
+                () -> changes.remove(2, THIRD).toCompletableFuture().join().state()
+                        == QuorumChangeState.QUORUM_CHANGE_STATE_NOT_NEEDED);
+
+        assertThat(raft.status().observers()).isEmpty();
+        assertThat(raft.status().term()).isEqualTo(term);
     }
 
     /** Otherwise an operator who fixed the cause would keep getting the old error. */

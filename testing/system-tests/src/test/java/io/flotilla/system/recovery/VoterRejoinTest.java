@@ -74,6 +74,28 @@ class VoterRejoinTest {
     }
 
     @Test
+    void aVoterThatStopsWhileItIsAddedDoesNotWaitForThatAdditionToTimeOut() throws Exception {
+        startWithTopic();
+        loseDisk(3);
+        // The leader cannot replicate to this run, which binds another Raft port than the one that it advertises.
+        Map<String, String> keys = cluster.layout().properties(3, cluster.home(3), false);
+        keys.merge("listeners", ",RAFT://127.0.0.1:" + cluster.layout().proxyPort(3), String::concat);
+        keys.putAll(Map.of(REJOIN, "true", "controlled.shutdown.enable", "false"));
+        try (var interrupted = InProcessCluster.newNode(keys)) {
+            interrupted.start();
+            Await.until(
+                    "the addition begins",
+                    TIMEOUT,
+                    () -> !cluster.admin().describeQuorum().observers().isEmpty());
+        }
+
+        start(3);
+
+        Await.until("it rejoins", Duration.ofSeconds(15), () -> !Files.exists(marker(3)));
+        awaitRejoined(3);
+    }
+
+    @Test
     void aSupersededVoterRejoinsAndVotersThatWereAlreadyAddedKeepTheirLogs() throws Exception {
         startWithTopic();
         cluster.awaitVotersInSync();
