@@ -272,13 +272,25 @@ public final class BackupCommand {
                             names = "--keep-voters",
                             description = "with --generation: the voters are those of the backup,"
                                     + " not of controller.quorum.voters")
-                    boolean keepVoters)
+                    boolean keepVoters,
+            @Option(
+                            names = "--non-voter",
+                            description = "confirm that this controller, which lacks"
+                                    + " controller.quorum.voters, is not in that list on any other node")
+                    boolean nonVoter)
             throws IOException, CommandFailure, InterruptedException {
         boolean rejoin = scope != null && scope.rejoin;
         OptionalInt generation = scope == null ? OptionalInt.empty() : OptionalInt.of(scope.generation);
         require(source.backup == null || scope != null, "restore", "--from needs --generation or --rejoin");
         require(source.backup != null || !(rejoin || keepVoters), "restore", "--rejoin and --keep-voters need --from");
         NodeConfig config = node.load();
+        require(
+                !nonVoter || (config.joinsQuorum() && !keepVoters),
+                "restore",
+                "--non-voter is for a controller without controller.quorum.voters, and excludes --keep-voters");
+        if (config.joinsQuorum() && !(rejoin || keepVoters || nonVoter)) {
+            throw unknownVoters(config, source.backup != null);
+        }
         if (source.backup == null) {
             try (ObjectStoreClient store = store(config)) {
                 sayRestored(
@@ -299,6 +311,14 @@ public final class BackupCommand {
                 && !StoragePreflight.isFormatted(config.quorum().metadataDir())) {
             say("This controller is not a voter. Once it runs, add it with flotilla metadata-quorum add-controller.");
         }
+    }
+
+    private static IOException unknownVoters(NodeConfig config, boolean offline) {
+        return new IOException("controller " + config.nodeId() + " has no controller.quorum.voters, as after it was"
+                + " added or replaced. It would get no metadata, and the cluster may need its vote to start. "
+                + (offline ? "Restore every node with --keep-voters, or give" : "Give")
+                + " every voter the same list, here with --override controller.quorum.voters=LIST. If the list of the"
+                + " others omits this node, and a majority of it is restored, add --non-voter");
     }
 
     private void sayRestored(NodeConfig config, int generation) {

@@ -231,6 +231,28 @@ class BackupRestoreTest {
         }
     }
 
+    @Test
+    void restoreThatWasRefusedOnAReplacedVoterContinuesWithTheVotersOfTheOthers() throws IOException {
+        cluster = open(InProcessCluster.ofNodes(2, Map.of("controlled.shutdown.enable", "false")))
+                .start();
+        tool = new BackupTool(cluster);
+        cluster.createTopic(new NewTopic("orders", 1, 2));
+        cluster.stop(1, 2);
+        String key = "controller.quorum.voters";
+        String voters = cluster.layout().properties(1, cluster.home(1), false).get(key);
+        tool.configure(2, true, Map.of("controlled.shutdown.enable", "false"));
+        for (int id : List.of(1, 2)) {
+            succeeds(tool.create(id, backup));
+            tool.loseDisk(id);
+        }
+
+        succeeds(tool.restore(1, backup, "--generation=1"));
+        assertThat(fails(tool.restore(2, backup, "--generation=1"))).contains("--override " + key);
+        succeeds(tool.restore(2, backup, "--generation=1", "--override", key + "=" + voters));
+
+        assertThat(cluster.start().admin().listTopics()).contains("orders");
+    }
+
     private void createControllerAndBroker() {
         cluster = open(InProcessCluster.ofBrokers(2));
         tool = new BackupTool(cluster);

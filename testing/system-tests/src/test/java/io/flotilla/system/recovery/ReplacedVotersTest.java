@@ -1,5 +1,6 @@
 package io.flotilla.system.recovery;
 
+import static io.flotilla.system.recovery.BackupTool.fails;
 import static io.flotilla.system.recovery.BackupTool.succeeds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -79,7 +80,11 @@ class ReplacedVotersTest {
         assertThat(succeeds(tool.restore(3, backup, "--generation", "1"))).doesNotContain("--keep-voters");
         assertThat(cluster.data(3).resolve("voters")).doesNotExist();
         tool.loseDisk(2);
-        assertThat(succeeds(tool.restore(2, backup, "--generation", "1"))).contains("--keep-voters");
+        assertThat(fails(tool.restore(2, backup, "--generation", "1"))).contains("--keep-voters", "--non-voter");
+        assertThat(fails(tool.onCheckpoint("restore", 2, "latest"))).contains("--non-voter");
+        assertThat(cluster.data(2)).doesNotExist();
+        assertThat(succeeds(tool.restore(2, backup, "--generation", "1", "--non-voter")))
+                .contains("add-controller");
 
         for (int id : List.of(2, 3)) {
             tool.loseDisk(id);
