@@ -171,7 +171,7 @@ final class ControllerRole implements AutoCloseable {
                 new RaftRuntime(pool, timer, faultHandler, leadership).withTls(security.raft()),
                 joinGate);
         raft.set(member);
-        active.whenBrokerIsAhead((broker, revision) -> staleCheck.onBrokerAhead(member, metadata, broker, revision));
+        active.whenBrokerIsAhead(broker -> staleCheck.onBrokerAhead(member, metadata, discovery, broker));
         rejoin.onStarted(member, threads, faultHandler);
         Runnable check = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
         every(SUPERSEDED_CHECK_MS, timer, () -> pool.execute(check));
@@ -189,7 +189,7 @@ final class ControllerRole implements AutoCloseable {
                 leaderDetector,
                 List.of(
                         new ControllerService(commands, active, description, topicDefaults(config), origin),
-                        quorumService(config, member, metadata, hints, security, feed),
+                        quorumService(config, member, metadata, hints, security, feed, staleCheck),
                         new MetadataFeedService(feed, member::isVoter),
                         new ExplanationService(decisions, member::isLeader, hints)),
                 new MetricSources(metadata, elections));
@@ -251,7 +251,8 @@ final class ControllerRole implements AutoCloseable {
             CommittedMetadata metadata,
             ControllerHints hints,
             NodeSecurity security,
-            MetadataFeed feed) {
+            MetadataFeed feed,
+            StaleMetadataCheck staleCheck) {
         return new QuorumService(
                 new IntroduceHandler(
                         new IntroduceHandler.Self(
@@ -263,7 +264,8 @@ final class ControllerRole implements AutoCloseable {
                         member,
                         hints,
                         new GrpcIntroduceClient(security::openChannel, config.clusterId(), config.nodeId()),
-                        feed::controllerChanged));
+                        feed::controllerChanged),
+                request -> staleCheck.onHaltRequest(member, metadata, request));
     }
 
     private static void stopIfSuperseded(

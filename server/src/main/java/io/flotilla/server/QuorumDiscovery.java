@@ -1,5 +1,6 @@
 package io.flotilla.server;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -8,11 +9,13 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.ConnectionRefusal;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.HaltRequest;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.config.NodeIdentity;
+import io.flotilla.quorum.raft.storage.HaltMarker;
 import io.flotilla.quorum.raft.storage.RejoinMarker;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.VotersFile;
@@ -37,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Determines which quorum a controller starts in. A controller without stored state first queries the others, because
  * it may be a voter of an existing quorum that has lost its disk. Voting again with an empty log could lose committed
- * entries. Not thread-safe.
+ * entries. Thread-safe.
  */
 final class QuorumDiscovery {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumDiscovery.class);
@@ -88,7 +91,13 @@ final class QuorumDiscovery {
         while (true) {
             Responses others = queryControllers();
             for (IntroduceResponse other : others.responses()) {
-                checkCanBootstrap(other, founding);
+                try {
+                    checkCanBootstrap(other, founding);
+                } catch (IOException refusal) { // a restart would bootstrap as soon as that controller is down
+                    new HaltMarker(0, String.valueOf(refusal.getMessage()))
+                            .write(config.quorum().metadataDir());
+                    throw refusal;
+                }
             }
             boolean mayRetry = clock.nanos() - beganNanos < TimeUnit.SECONDS.toNanos(UNRESPONSIVE_SECONDS_MAX);
             if (!others.complete() && mayRetry) {
@@ -184,7 +193,7 @@ final class QuorumDiscovery {
 
     /**
      * Checks whether the quorum was recovered from a lost majority without this node. If so, a voter that rejoins by
-     * itself marks its storage as obsolete.
+     * itself marks its storage as obsolete, and any other stores the halt.
      *
      * @return if so, a message for the operator
      */
@@ -204,17 +213,35 @@ final class QuorumDiscovery {
                     quorum,
                     revision);
         }
-        boolean later = rivals.stream().anyMatch(rival -> rival.getRevision() > revision + RECOVERY_REVISION_GAP);
+        boolean later = rivals.stream().anyMatch(rival -> isRecoveredSince(rival, revision));
         if (later && config.quorum().rejoin() && !config.joinsQuorum()) {
             RejoinMarker.markObsolete(config.quorum().metadataDir());
             return Optional.of("the metadata quorum was recovered without this node. Restart it: it will discard its"
                     + " metadata log, keep its partitions, and rejoin");
         }
-        return later
-                ? Optional.of("the metadata quorum was recovered without this node, which belongs to the pre-recovery"
-                        + " quorum. Empty " + config.quorum().metadataDir() + ", start this node without"
-                        + " controller.quorum.voters, and add it")
-                : Optional.empty();
+        if (!later) {
+            return Optional.empty();
+        }
+        String reason = "the metadata quorum was recovered without this node, which belongs to the pre-recovery"
+                + " quorum. Empty " + config.quorum().metadataDir() + ", start this node without"
+                + " controller.quorum.voters, and add it";
+        new HaltMarker(revision, reason).write(config.quorum().metadataDir());
+        return Optional.of(reason);
+    }
+
+    static boolean isRecoveredSince(IntroduceResponse other, long revision) {
+        return other.getRevision() > revision + RECOVERY_REVISION_GAP;
+    }
+
+    /** Sends the request to the other controllers once. Blocks for a few seconds at most. */
+    void halt(HaltRequest request) {
+        List<ManagedChannel> opened = others().stream().map(channels).toList();
+        Futures.getUnchecked(Futures.successfulAsList(opened.stream()
+                .map(channel -> QuorumServiceGrpc.newFutureStub(channel)
+                        .withDeadlineAfter(RESPONSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                        .halt(request))
+                .toList()));
+        opened.forEach(ManagedChannel::shutdownNow);
     }
 
     List<Endpoint> others() {

@@ -28,7 +28,8 @@ final class QuorumStartup {
             NodeThreads threads,
             FatalFaultHandler faultHandler,
             NodeSecurity security) {
-        this.staleCheck = new StaleMetadataCheck(config.quorum().metadataDir(), faultHandler);
+        this.staleCheck =
+                new StaleMetadataCheck(config.quorum().metadataDir(), faultHandler, threads.pool("quorum-halt"));
         this.task = new FutureTask<>(() ->
                 ControllerRole.start(config, clock, threads, faultHandler, security, staleCheck, this::awaitDecision));
     }

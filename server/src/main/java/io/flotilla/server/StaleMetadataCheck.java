@@ -1,25 +1,33 @@
 package io.flotilla.server;
 
+import io.flotilla.proto.internal.v1.HaltRequest;
+import io.flotilla.quorum.command.broker.BrokerPosition;
 import io.flotilla.quorum.feed.CommittedMetadata;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.SubmitOutcome;
+import io.flotilla.quorum.raft.storage.HaltMarker;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Halts a controller whose metadata is older than a broker's, as after a restore from a copy. It must not continue: it
- * would allocate ids and epochs again, and its revision would catch up and hide the gap. Thread-safe.
+ * would allocate ids and epochs again, and its revision would catch up and hide the gap. So the halt is stored, and a
+ * broker halts all voters. Thread-safe.
  */
 final class StaleMetadataCheck {
     private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(5);
 
     private final Path directory;
     private final FatalFaultHandler faultHandler;
+    private final Executor pool;
     private final AtomicBoolean verifying = new AtomicBoolean();
     private volatile long localLogsRevision;
 
-    StaleMetadataCheck(Path directory, FatalFaultHandler faultHandler) {
+    StaleMetadataCheck(Path directory, FatalFaultHandler faultHandler, Executor pool) {
+        this.pool = pool;
         this.directory = directory;
         this.faultHandler = faultHandler;
     }
@@ -31,32 +39,58 @@ final class StaleMetadataCheck {
 
     /** Whether a new leader, which has applied every committed entry, may act. Halts the node otherwise. */
     boolean mayLead(CommittedMetadata metadata) {
-        return covers(metadata, "this node's log.dirs", localLogsRevision);
+        boolean covers = localLogsRevision <= metadata.image().revision();
+        if (!covers) {
+            faultHandler.stop(store(metadata, "this node's log.dirs", "revision " + localLogsRevision));
+        }
+        return covers;
     }
 
     /** Halts only after a no-op commits, which rules out that this node is merely lagging or has been deposed. */
-    @SuppressWarnings("FutureReturnValueIgnored") // the next heartbeat retries
-    void onBrokerAhead(MetadataRaft raft, CommittedMetadata metadata, int brokerId, long revision) {
+    @SuppressWarnings("FutureReturnValueIgnored") // the next heartbeat or registration retries
+    void onBrokerAhead(MetadataRaft raft, CommittedMetadata metadata, QuorumDiscovery others, BrokerPosition broker) {
         if (verifying.compareAndSet(false, true)) {
-            raft.barrier(BARRIER_TIMEOUT).whenComplete((outcome, failure) -> {
-                if (!(outcome instanceof SubmitOutcome.Applied) || covers(metadata, "broker " + brokerId, revision)) {
-                    verifying.set(false);
-                }
-            });
+            raft.barrier(BARRIER_TIMEOUT)
+                    .whenCompleteAsync(
+                            (outcome, failure) -> {
+                                Optional<String> missing = broker.missingFrom(metadata.image());
+                                if (!(outcome instanceof SubmitOutcome.Applied) || missing.isEmpty()) {
+                                    verifying.set(false);
+                                    return;
+                                }
+                                String reason = store(metadata, "broker " + broker.brokerId(), missing.get());
+                                try {
+                                    others.halt(HaltRequest.newBuilder()
+                                            .setQuorumId(raft.quorumId().toString())
+                                            .setBrokerId(broker.brokerId())
+                                            .setMissing(missing.get())
+                                            .build());
+                                } finally {
+                                    faultHandler.stop(reason);
+                                }
+                            },
+                            pool);
         }
     }
 
-    private boolean covers(CommittedMetadata metadata, String logsOwner, long logsRevision) {
-        long revision = metadata.image().revision();
-        if (logsRevision <= revision) {
-            return true;
+    /** The other voters have the same metadata, and the broker may be gone before one of them leads. */
+    void onHaltRequest(MetadataRaft raft, CommittedMetadata metadata, HaltRequest request) {
+        if (request.getQuorumId().equals(raft.quorumId().toString())) {
+            pool.execute(
+                    () -> faultHandler.stop(store(metadata, "broker " + request.getBrokerId(), request.getMissing())));
         }
-        faultHandler.stop(("the logs of %s (revision %d) are newer than the metadata in %s (revision %d), which was"
+    }
+
+    /** Stores the halt, and returns its reason. */
+    private String store(CommittedMetadata metadata, String logsOwner, String missing) {
+        long revision = metadata.image().revision();
+        String reason = ("the logs of %s (%s) are newer than the metadata in %s (revision %d), which was"
                         + " restored from a copy or emptied. Using it would lose acknowledged records. Put the current"
-                        + " metadata directory back, or if it is lost, run: flotilla metadata-quorum recover"
-                        + " --metadata-dir %s --accept-data-loss (docs/operate/recovery.md, \"Restore the metadata"
-                        + " from a copy\")")
-                .formatted(logsOwner, logsRevision, directory, revision, directory));
-        return false;
+                        + " metadata directory back, or if it is lost, run on one voter only:"
+                        + " flotilla metadata-quorum recover --metadata-dir %s --accept-data-loss"
+                        + " (docs/operate/recovery.md, \"Restore the metadata from a copy\")")
+                .formatted(logsOwner, missing, directory, revision, directory);
+        new HaltMarker(revision, reason).write(directory);
+        return reason;
     }
 }

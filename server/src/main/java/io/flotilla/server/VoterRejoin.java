@@ -17,12 +17,15 @@ import io.flotilla.proto.v1.QuorumChangeState;
 import io.flotilla.proto.v1.RemoveControllerRequest;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.storage.HaltMarker;
 import io.flotilla.quorum.raft.storage.RejoinMarker;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.security.NodeSecurity;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -60,6 +63,7 @@ final class VoterRejoin {
 
     /** Returns the configuration to start Raft with. A voter without storage may block indefinitely. */
     RaftConfig prepare(RaftConfig initial) throws IOException {
+        resolveHalt(initial.directory());
         if (!RejoinMarker.exists(initial.directory())) {
             if (!config.quorum().rejoin() || config.joinsQuorum() || MetadataRaft.isFormatted(initial.directory())) {
                 return initial.in(discovery.quorum());
@@ -85,6 +89,36 @@ final class VoterRejoin {
         }
         RejoinMarker.begin(initial, removal.get().commitIndex());
         return joining(initial.in(removal.get().quorumId()));
+    }
+
+    /**
+     * Throws if an earlier run stored a halt that still applies. A voter that rejoins by itself waits instead, since an
+     * operator cannot enter a pod that keeps exiting.
+     */
+    private void resolveHalt(Path directory) throws IOException {
+        HaltMarker halt = HaltMarker.read(directory).orElse(null);
+        if (halt == null) {
+            return;
+        }
+        if (!MetadataRaft.isFormatted(directory)
+                && (config.joinsQuorum() || config.quorum().rejoin())) {
+            HaltMarker.delete(directory); // it has no log, and will not vote without the consent of the others
+            return;
+        }
+        String message = "this voter has halted before: " + halt.reason() + ". If that no longer applies, delete "
+                + HaltMarker.file(directory);
+        if (!config.quorum().rejoin() || config.joinsQuorum()) {
+            throw new IOException(message);
+        }
+        LOG.error("Waiting for an operator, because {}", message);
+        while (Files.exists(HaltMarker.file(directory))) {
+            QuorumDiscovery.pause();
+            if (discovery.queryControllers().responses().stream()
+                    .anyMatch(other -> QuorumDiscovery.isRecoveredSince(other, halt.revision()))) {
+                RejoinMarker.markObsolete(directory);
+                HaltMarker.delete(directory);
+            }
+        }
     }
 
     private static RaftConfig joining(RaftConfig raft) {

@@ -4,11 +4,13 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
 import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.quorum.command.AppliedDelta;
 import io.flotilla.quorum.command.DeltaListener;
 import io.flotilla.quorum.command.ImageDigest;
+import io.flotilla.quorum.command.broker.BrokerPosition;
 import io.flotilla.quorum.command.decision.Elections;
 import io.flotilla.quorum.command.decision.RiskyElection;
 import io.flotilla.quorum.feed.CommittedMetadata;
@@ -24,8 +26,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -50,7 +52,7 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     /** Updated on each tick. */
     private volatile long appliedByAll = Long.MAX_VALUE;
 
-    private volatile BiConsumer<Integer, Long> brokerAhead = (brokerId, revision) -> {};
+    private volatile Consumer<BrokerPosition> brokerAhead = position -> {};
 
     private @Nullable ControllerTerm term;
     private boolean prepared;
@@ -171,10 +173,10 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     }
 
     /**
-     * The listener gets the id and revision of a broker whose heartbeat is ahead of this node's metadata. It runs on
-     * the loop and must not block.
+     * The listener gets the position of a broker that is ahead of this node's metadata. It runs on the loop and must
+     * not block.
      */
-    public void whenBrokerIsAhead(BiConsumer<Integer, Long> listener) {
+    public void whenBrokerIsAhead(Consumer<BrokerPosition> listener) {
         brokerAhead = listener;
     }
 
@@ -197,15 +199,37 @@ public final class ActiveController implements LeadershipListener, DeltaListener
                 .thenCompose(probed -> probed);
     }
 
+    /**
+     * Reports logs that the registered process wrote, and that are newer than the metadata. Rejecting them is not
+     * enough: a broker that keeps restarting would be accepted once the revision has caught up.
+     */
+    void registering(RegisterBrokerRequest request) {
+        onLoop(() -> {
+            MetadataImage image = ports.metadata().image();
+            BrokerPosition position = BrokerPosition.of(request);
+            boolean ofRegistered = image.brokers()
+                    .broker(request.getBrokerId())
+                    .filter(broker -> broker.epoch() == position.epoch())
+                    .filter(broker -> request.getLogDirsList().stream()
+                            .anyMatch(directory ->
+                                    directory.getIncarnationsList().contains(Ids.bytes(broker.incarnation()))))
+                    .isPresent();
+            if (term != null && ofRegistered && position.missingFrom(image).isPresent()) {
+                brokerAhead.accept(position);
+            }
+        });
+    }
+
     void heartbeat(HeartbeatCall call, HeartbeatRequest request) {
         onLoop(() -> {
             if (term == null) {
                 call.refuse(ports.hints().notController("only the active controller accepts heartbeats"));
             } else {
-                long revision = Math.max(request.getAppliedRevision(), request.getBrokerEpoch());
+                var position = new BrokerPosition(
+                        request.getBrokerId(), request.getBrokerEpoch(), request.getAppliedRevision(), 0);
                 MetadataImage image = ports.metadata().image();
-                if (revision > image.revision() && !isForeign(request, image)) {
-                    brokerAhead.accept(request.getBrokerId(), revision);
+                if (position.missingFrom(image).isPresent() && !isForeign(request, image)) {
+                    brokerAhead.accept(position);
                 }
                 heartbeat(term, call, request);
             }

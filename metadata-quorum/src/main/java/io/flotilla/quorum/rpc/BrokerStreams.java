@@ -15,6 +15,7 @@ import io.flotilla.proto.internal.v1.HeartbeatResponse;
 import io.flotilla.proto.internal.v1.LostReplica;
 import io.flotilla.proto.internal.v1.ReportLostReplicasCommand;
 import io.flotilla.proto.internal.v1.UnfenceBrokerCommand;
+import io.flotilla.quorum.command.broker.BrokerPosition;
 import io.flotilla.quorum.command.decision.BrokerMark;
 import io.flotilla.quorum.feed.CommittedMetadata;
 import io.flotilla.quorum.liveness.BrokerSessions;
@@ -82,16 +83,16 @@ final class BrokerStreams {
     }
 
     /**
-     * Responds with STALE_BROKER_EPOCH or BROKER_ID_NOT_REGISTERED, or with NOT_CONTROLLER if the epoch is newer than
+     * Responds with STALE_BROKER_EPOCH or BROKER_ID_NOT_REGISTERED, or with NOT_CONTROLLER if the epoch is missing from
      * this node's metadata.
      */
     void rejectUnknownEpoch(HeartbeatCall call, HeartbeatRequest request) {
         MetadataImage image = metadata.image();
-        if (request.getBrokerEpoch() > image.revision()) {
+        if (new BrokerPosition(request.getBrokerId(), request.getBrokerEpoch(), 0, 0).isEpochMissingFrom(image)) {
             call.refuse(FlotillaError.notApplied(
                     ErrorCode.NOT_CONTROLLER,
-                    "the broker registered at revision " + request.getBrokerEpoch() + ", but this node is at revision "
-                            + image.revision() + ", so another controller is active"));
+                    "the broker registered at revision " + request.getBrokerEpoch() + ", which this node at revision "
+                            + image.revision() + " lacks, so another controller is active or metadata was lost"));
             return;
         }
         boolean unregistered =

@@ -84,6 +84,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                 RegisterBrokerResponse.newBuilder()
                         .setError(Errors.toMessage(error))
                         .build());
+        active.registering(request);
         active.findDuplicate(request).whenComplete((duplicate, failure) -> {
             if (failure != null) {
                 refuse.accept(StatusErrors.ofFailure(failure));

@@ -1,6 +1,8 @@
 package io.flotilla.quorum.rpc;
 
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.HaltRequest;
+import io.flotilla.proto.internal.v1.HaltResponse;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
 import io.flotilla.proto.internal.v1.QuorumServiceAddControllerRequest;
@@ -15,6 +17,7 @@ import io.flotilla.proto.v1.RemoveControllerResponse;
 import io.flotilla.proto.v1.TransferLeadershipResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -24,8 +27,11 @@ import java.util.function.Function;
 public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase {
     private final IntroduceHandler introduction;
     private final QuorumChanges changes;
+    private final Consumer<HaltRequest> halt;
 
-    public QuorumService(IntroduceHandler introduction, QuorumChanges changes) {
+    /** @param halt must not block */
+    public QuorumService(IntroduceHandler introduction, QuorumChanges changes, Consumer<HaltRequest> halt) {
+        this.halt = halt;
         this.introduction = introduction;
         this.changes = changes;
     }
@@ -38,6 +44,13 @@ public final class QuorumService extends QuorumServiceGrpc.QuorumServiceImplBase
         } catch (RuntimeException e) {
             observer.onError(StatusErrors.toStatus(e));
         }
+    }
+
+    @Override
+    public void halt(HaltRequest request, StreamObserver<HaltResponse> observer) {
+        halt.accept(request);
+        observer.onNext(HaltResponse.getDefaultInstance());
+        observer.onCompleted();
     }
 
     @Override

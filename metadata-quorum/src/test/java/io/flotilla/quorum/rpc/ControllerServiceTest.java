@@ -148,7 +148,7 @@ class ControllerServiceTest {
     void brokerAheadOfTheControllerIsReportedUnlessItBelongsToAnotherCluster() {
         TestBroker broker = TestBroker.serving(controller, 1);
         List<Long> ahead = new ArrayList<>();
-        controller.active.whenBrokerIsAhead((id, revision) -> ahead.add(revision));
+        controller.active.whenBrokerIsAhead(position -> ahead.add(position.revision()));
 
         broker.send(broker.state().setClusterId("c1"));
         broker.send(broker.state().setClusterId("other").setAppliedRevision(1001));
@@ -156,6 +156,43 @@ class ControllerServiceTest {
         broker.send(broker.state().setAppliedRevision(1003));
 
         assertThat(ahead).containsExactly(1002L, 1003L);
+    }
+
+    @Test
+    void brokerWhoseRegistrationWasLostIsReportedAndKeptAliveAfterTheRevisionHasCaughtUp() {
+        TestBroker.serving(controller, 1);
+        List<Integer> ahead = new ArrayList<>();
+        controller.active.whenBrokerIsAhead(position -> ahead.add(position.brokerId()));
+        TestBroker survivor = new TestBroker(controller, 4, 1).connect();
+
+        var response = survivor.send(survivor.state().setClusterId("c1").setBrokerEpoch(2));
+
+        assertThat(ahead).containsExactly(4);
+        assertThat(response.getError().getReason()).isEqualTo(ErrorCode.NOT_CONTROLLER.name());
+    }
+
+    @Test
+    void registrationIsReportedOnlyIfTheRegisteredProcessWroteTheNewerLogs() {
+        TestBroker broker = TestBroker.serving(controller, 1);
+        controller.probes.put(1, ProbeResult.REFUSED);
+        List<Integer> ahead = new ArrayList<>();
+        controller.active.whenBrokerIsAhead(position -> ahead.add(position.brokerId()));
+        var restarted = new TestBroker(controller, 1, 2).registration().setPreviousRevision(1000);
+
+        assertThat(controller
+                        .calls()
+                        .registerBroker(restarted.setPreviousBrokerEpoch(999).build())
+                        .hasError())
+                .isTrue();
+        assertThat(ahead).as("a disk from elsewhere").isEmpty();
+
+        assertThat(controller
+                        .calls()
+                        .registerBroker(
+                                restarted.setPreviousBrokerEpoch(broker.epoch()).build())
+                        .hasError())
+                .isTrue();
+        assertThat(ahead).containsExactly(1);
     }
 
     private void assertIsRejectedForGood(RegisterBrokerRequest.Builder request) {

@@ -30,7 +30,7 @@ final class FeedAssembly {
      * Adds a part of a snapshot.
      *
      * @return the change, if the part completes one
-     * @throws FeedProtocolException if the part is out of order, or older than the applied image
+     * @throws FeedProtocolException if the part is out of order, or does not succeed the applied image
      */
     Optional<MetadataChange> snapshot(SnapshotPart part) {
         if (!assemblingHistory.equals(part.historyId())) {
@@ -44,6 +44,12 @@ final class FeedAssembly {
         if (part.revision() < image.revision()) {
             throw new FeedProtocolException(
                     "snapshot " + part.revision() + " is older than the applied revision " + image.revision());
+        }
+        if (image.bootstrapped()
+                && !part.historyId().equals(image.historyId())
+                && MetadataImage.recoveriesBefore(part.revision()) == 0) {
+            throw new FeedProtocolException("history " + part.historyId() + " is not a recovery of history "
+                    + image.historyId() + ": the voters have lost their metadata, and created a new cluster");
         }
         MetadataImage base =
                 MetadataImage.EMPTY.withBrokerConfigs(image.brokerConfigs().localOnly());

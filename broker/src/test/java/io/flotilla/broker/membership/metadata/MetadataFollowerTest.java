@@ -16,6 +16,7 @@ import io.flotilla.broker.membership.metadata.FeedMessage.SnapshotPart;
 import io.flotilla.broker.membership.metadata.MetadataFeed.ResumePoint;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
+import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.error.ErrorCode;
@@ -197,6 +198,20 @@ class MetadataFollowerTest {
 
         assertThat(applied.image().revision()).isEqualTo(40);
         assertThat(feed.latest().node).isEqualTo(node(2));
+    }
+
+    @Test
+    void anotherHistoryIsAppliedOnlyIfItComesFromARecovery() {
+        followFrom(threeBrokers());
+        MetadataImage empty = Cluster.image(9, new ClusterIdSet("c1", "h2")).withFeatureLevel(1);
+
+        feed.latest().sends(snapshot(empty));
+        loop.pass(20);
+        assertThat(applied.image().historyId()).isEqualTo("h1");
+
+        feed.latest().sends(snapshot(empty.withRevision(MetadataImage.REVISIONS_PER_RECOVERY + 9)));
+        loop.pass(20);
+        assertThat(applied.image().historyId()).isEqualTo("h2");
     }
 
     @Test

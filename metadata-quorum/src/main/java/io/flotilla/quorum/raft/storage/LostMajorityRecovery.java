@@ -232,6 +232,7 @@ public final class LostMajorityRecovery implements AutoCloseable {
         meta = meta.recoveredIn(marker.quorumId());
         meta.write(directory.resolve(RaftConfig.IDENTITY_FILE));
         RejoinMarker.finish(directory);
+        HaltMarker.delete(directory);
         RecoveryMarker.delete(directory);
         return backup;
     }
