@@ -98,6 +98,10 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: {path: /health/caught-up, port: http, scheme: {{ $scheme }}}
+            {{- if gt (int .Values.controllers) 1 }}
+            # Evictions ignore minReadySeconds, and so do Parallel updates before Kubernetes 1.34. DNS has the address meanwhile.
+            initialDelaySeconds: 30
+            {{- end }}
             periodSeconds: 2
             timeoutSeconds: 5
           lifecycle:
