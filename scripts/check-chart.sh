@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Lints and renders the Helm chart, gives each rendered configuration to the node's parser, and checks that invalid values
-# fail with their cause. It needs a build, but no Kubernetes. Helm comes from conda-forge, or without micromamba from the PATH.
+# fail with their cause. The chart's scripts run against canned responses.
+# It needs a build, but no Kubernetes. Helm comes from conda-forge, or without micromamba from the PATH.
 #
 # Usage: check-chart.sh
 set -euo pipefail
@@ -109,4 +110,63 @@ EOF
 render --set 'config.num\.partition=3'
 FIXED=a fails "did you mean num.partitions" ./hook prepare 3
 FIXED=a INSTALLED_FIXED=b fails "cannot change 'b' to 'a'" ./hook prepare 3
+
+# Before 1.34, only readiness delays the next pod. The policy is immutable, and a cold start needs it.
+render --show-only templates/statefulset.yaml
+contains manifests 'podManagementPolicy: Parallel'
+sed -n '/readinessProbe:/,/lifecycle:/p' manifests >probe
+contains probe /health/caught-up 'initialDelaySeconds: 30'
+
+! grep 'image.tag=latest' "$FLOTILLA_ROOT"/README*.md || die "helm upgrade never replaces an image whose tag stays the same"
+
+# Every connection of the scripts goes through timeout. This one logs the request, and takes the next line of responses.
+mkdir stubs
+cat >stubs/timeout <<'EOF'
+#!/bin/sh
+if [ "$2" = openssl ]; then grep -E '^(GET|PATCH|DELETE|\{)' | tr -d '\r' | paste -s -d ' ' - >>requests; fi
+head -n 1 responses && sed -i.old 1d responses
+EOF
+cat >stubs/getent <<'EOF'
+#!/bin/sh
+[ "$1" = ahosts ] && printf '127.0.0.%s STREAM\n' 1 2
+EOF
+ln -s "$(type -P true)" stubs/flotilla
+chmod +x stubs/{timeout,getent}
+echo test >token
+export PATH=$work/stubs:$PATH ACCOUNT_DIR=$work KUBERNETES_SERVICE_HOST=127.0.0.1 KUBERNETES_SERVICE_PORT=0
+respond() { : >requests && printf 'HTTP/1.0 %s\n' "$@" >responses; }
+
+# The value is null after --reuse-values from 0.4.0.
+render --set podDisruptionBudget.guard=null
+contains manifests 'values: [node, guard]' 'app.kubernetes.io/component: guard' 'command: [/chart/node, guard]'
+respond '200 safe to stop' '503 not safe to stop: waiting does not help'
+./node guard
+for cause in 'wait for the replicas' 'would be up and in sync' 'no active controller'; do
+  grep -qF "$cause" "$FLOTILLA_ROOT"/server/src/main/java/io/flotilla/server/Stop*.java || die "a node no longer reports '$cause'"
+  respond '200 safe to stop' "503 not safe to stop: $cause"
+  fails "$cause" ./node guard
+done
+respond '200 safe to stop'
+fails '127.0.0.2 does not answer' ./node guard
+
+# resize FROM: runs the rendered hook over a release of that size.
+resize() {
+  local fixed
+  fixed=$(sed -n 's/^  fixed: "\(.*\)"/\1/p' manifests)
+  CLAIMS=$(sed -n 's/.*name: CLAIMS, value: "\(.*\)"}/\1/p' manifests) FIXED=$fixed INSTALLED_FIXED=${fixed/20Gi/$1} \
+    INSTALLED_REPLICAS=3 ./hook prepare 3
+}
+render
+! grep 'kind: Role' manifests || die "an ordinary upgrade would need the right to create a Role"
+fails 'also set persistence.resize=true' resize 20G
+render --set persistence.resize=true
+fails 'cannot shrink to 20Gi' resize 1Ti
+respond '200 "requests":{"storage":"9Gi"}' '403 must support resize'
+fails 'must support resize' resize 9Gi
+! grep DELETE requests || die "the StatefulSet was deleted although its claims cannot grow"
+# The second claim was grown by hand, and the third does not exist.
+respond '200 "requests":{"storage":"9Gi"}' 200 '200 "requests":{"storage":"1Ti"}' 404 200 404
+resize 9Gi
+[ "$(cut -d ' ' -f 1 requests | xargs)" = 'GET PATCH GET GET DELETE GET' ] || die "unexpected requests: $(<requests)"
+contains requests 'data-flotilla-1 HTTP/1.0 {"spec":{"resources":{"requests":{"storage":"20Gi"}}}}' '"propagationPolicy":"Orphan"'
 say "ok: the chart renders valid configurations, and refuses invalid values"

@@ -3,7 +3,7 @@
 # No image is published: build one with scripts/build-image.sh, and push it to your registry.
 image:
   repository: flotilla
-  # Defaults to the chart's appVersion.
+  # Defaults to the chart's appVersion. Use a new tag for each build: pods are replaced only when it changes.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
@@ -19,10 +19,12 @@ clusterDomain: cluster.local
 # Fixed.
 fullnameOverride: ""
 
-# Fixed. To grow the volumes, edit their claims.
 persistence:
+  # An upgrade can raise it, if the storage class allows expansion.
   size: 20Gi
-  # Empty for the default class, "-" for none.
+  # Set it to raise the size with Argo CD or `helm template`, which cannot look up the installed one.
+  resize: false
+  # Empty for the default class, "-" for none. Fixed.
   storageClass: ""
 
 resources:
@@ -95,6 +97,8 @@ scaleDownPolicy:
   enabled: true
 podDisruptionBudget:
   enabled: true
+  # Adds a pod that blocks evictions while a node is out of sync. It takes the resources and annotations of hooks.
+  guard: true
 # How long a terminating pod keeps serving while the other nodes catch up.
 safeToStopSeconds: 60
 

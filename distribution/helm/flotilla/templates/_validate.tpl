@@ -3,7 +3,7 @@
 clusterId={{ include "flotilla.clusterId" . }} controllers={{ .Values.controllers }} clusterDomain={{ .Values.clusterDomain }}
 {{- end }}
 
-{{/* What a rolling update cannot change. */}}
+{{/* What a rolling update cannot change. files/hook lets the size grow, by replacing the StatefulSet. */}}
 {{- define "flotilla.fixed" -}}
 {{ include "flotilla.identity" . }} name={{ include "flotilla.fullname" . }} tls={{ not (empty .Values.tls.existingSecret) }}
 {{- with .Values.persistence }} persistence.size={{ .size }} persistence.storageClass={{ .storageClass | default "" }}{{ end }}
@@ -53,7 +53,7 @@ clusterId={{ include "flotilla.clusterId" . }} controllers={{ .Values.controller
   {{- if deepEqual .spec.selector.matchLabels (include "flotilla.selector" $ | fromYaml) }}
     {{- range $i, $installed := dig "annotations" "flotilla.io/fixed" $fixed .metadata | splitList " " }}
       {{- $wanted := index (splitList " " $fixed) $i }}
-      {{- if ne $installed $wanted }}
+      {{- if and (ne $installed $wanted) (not (hasPrefix "persistence.size=" $wanted)) }}
         {{- fail (printf "an upgrade cannot change %s to %s; see \"Fixed values\" in docs/operate/kubernetes.md" $installed $wanted) }}
       {{- end }}
     {{- end }}

@@ -3,7 +3,11 @@
 {{- $step := last . }}
 {{- with first . -}}
 {{- $name := include "flotilla.fullname" . -}}
+{{- $claims := and (eq $step "prepare") (include "flotilla.claimsToResize" .) -}}
 {{ include "flotilla.pod" . }}
+{{- if $claims }}
+serviceAccountName: {{ $name }}-resize
+{{- end }}
 restartPolicy: Never
 {{- with (.Values.affinity).nodeAffinity }}
 affinity:
@@ -19,6 +23,7 @@ containers:
       - {name: FIXED, value: {{ include "flotilla.fixed" . | quote }}}
       - {name: INSTALLED_FIXED, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: fixed, optional: true}}}
       - {name: INSTALLED_REPLICAS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: replicas, optional: true}}}
+      - {name: CLAIMS, value: {{ quote $claims }}}
       {{- range .Values.extraEnv }}
       {{- if and (hasPrefix "FLOTILLA_" .name) (ne .name "FLOTILLA_OPTS") }}
       - {{ toJson . }}
@@ -29,11 +34,15 @@ containers:
       {{- include "flotilla.mounts" . | nindent 6 }}
       {{- if eq $step "users" }}
       - {name: users, mountPath: /users}
+      {{- else if $claims }}
+      - {name: account, mountPath: /account}
       {{- end }}
 volumes:
   {{- include "flotilla.volumes" (list . (eq $step "prepare")) | nindent 2 }}
   {{- if eq $step "users" }}
   - {name: users, secret: {secretName: {{ include "flotilla.usersSecret" . | quote }}}}
+  {{- else if $claims }}
+  - {name: account, projected: {sources: [{serviceAccountToken: {path: token}}, {configMap: {name: kube-root-ca.crt}}]}}
   {{- end }}
 {{- end }}
 {{- end }}
