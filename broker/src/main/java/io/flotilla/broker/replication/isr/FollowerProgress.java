@@ -23,6 +23,12 @@ final class FollowerProgress {
     private long seenRound;
     /** When its last request in this epoch arrived; Long.MIN_VALUE before the first. */
     private long heardAtNanos = Long.MIN_VALUE;
+    /** A confirmation round has started since its last request. */
+    private boolean awaited;
+
+    /** While awaited: the start of that round, or the last message on its broker's stream if that is later. */
+    private long silentSinceNanos;
+
     /** The latest known time at which the replica had the leader's whole log. */
     private long caughtUpAtNanos;
     /** The replica counts as slow until this time. */
@@ -78,12 +84,32 @@ final class FollowerProgress {
         seenRound = Math.max(seenRound, report.seenRound());
         heardAtNanos = lagCheck.nowNanos();
         lost = false;
+        awaited = false;
         caughtUpAtNanos = lagCheck.caughtUpAtNanos(reportedOffset, caughtUpAtNanos);
     }
 
-    /** Whether the replica was last caught up too long ago for the ISR (R17). */
+    void onRoundStarted(long nowNanos) {
+        if (!awaited) {
+            awaited = true;
+            silentSinceNanos = nowNanos;
+        }
+    }
+
+    /** A broker that sends anything is reachable, and may have thousands of rounds to echo. */
+    void onContacts(LastContactTimes contacts) {
+        if (awaited) {
+            silentSinceNanos = Math.max(silentSinceNanos, contacts.replicaHeardAtNanos(brokerId));
+        }
+    }
+
+    boolean isAwaited() {
+        return awaited;
+    }
+
+    /** Whether the replica has lacked records, or been silent during a round, for too long for the ISR (R17). */
     boolean isLagging(LagCheck lagCheck) {
-        return lagCheck.exceedsMaxLag(lagCheck.caughtUpAtNanos(reportedOffset, caughtUpAtNanos));
+        return lagCheck.exceedsMaxLag(lagCheck.caughtUpAtNanos(reportedOffset, caughtUpAtNanos))
+                || (awaited && lagCheck.exceedsMaxLag(silentSinceNanos));
     }
 
     /** Whether its recent lag has stayed far below the maximum, which qualifies it to replace a slow leader. */
@@ -124,7 +150,7 @@ final class FollowerProgress {
     /** Whether the passage of time alone may move the replica into or out of the ISR. */
     boolean needsTicks(CommittedPartition committed, long logEnd, boolean idle) {
         if (committed.isr().contains(brokerId)) {
-            return lost || (reportedOffset == UNKNOWN ? !idle : reportedOffset < logEnd);
+            return lost || awaited || (reportedOffset == UNKNOWN ? !idle : reportedOffset < logEnd);
         }
         return !lost && reportedOffset != UNKNOWN;
     }

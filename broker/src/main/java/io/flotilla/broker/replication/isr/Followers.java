@@ -73,6 +73,19 @@ final class Followers {
         return false;
     }
 
+    void onRoundStarted(long nowNanos) {
+        maximal.forEach(follower -> follower.onRoundStarted(nowNanos));
+    }
+
+    boolean isAnyAwaited() {
+        for (FollowerProgress follower : maximal) {
+            if (follower.isAwaited()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     boolean maximalIsrSawRound(long round) {
         for (FollowerProgress follower : maximal) {
             if (follower.seenRound() < round) {

@@ -182,9 +182,10 @@ public final class LeaderState {
         guard.endDrain();
     }
 
-    /** Suspends or resumes a planned drain. Call it before {@link #decide} when time has passed. */
+    /** Updates a planned drain and the followers' silence. Call it before {@link #decide} when time has passed. */
     public void onContacts(long nowNanos, LastContactTimes contacts) {
         guard.onContacts(nowNanos, contacts);
+        followers.all().forEach(follower -> follower.onContacts(contacts));
     }
 
     /**
@@ -256,7 +257,13 @@ public final class LeaderState {
     /** Starts a confirmation round for an end-offset query (R15). Later responses to followers carry the round. */
     public long startReadRound(long nowNanos) {
         endGracePeriod(nowNanos);
+        followers.onRoundStarted(nowNanos);
         return ++round;
+    }
+
+    /** Whether a member of the ISR must be sent the round, even if its query has expired: silence would remove it. */
+    public boolean awaitsFollower() {
+        return followers.isAnyAwaited();
     }
 
     /**

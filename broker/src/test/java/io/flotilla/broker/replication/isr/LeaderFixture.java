@@ -17,6 +17,7 @@ final class LeaderFixture implements LastContactTimes {
 
     private final LeaderState state;
     private final Set<Integer> ineligible = new HashSet<>();
+    private final Set<Integer> streaming = new HashSet<>();
     private final List<IsrProposal> sent = new ArrayList<>();
     private long nowNanos = 1_000 * MS;
     private long controllerHeardAtNanos = nowNanos;
@@ -98,6 +99,12 @@ final class LeaderFixture implements LastContactTimes {
 
     LeaderFixture eligible(int brokerId) {
         ineligible.remove(brokerId);
+        return this;
+    }
+
+    /** The broker keeps sending messages for other partitions. */
+    LeaderFixture streaming(int brokerId) {
+        streaming.add(brokerId);
         return this;
     }
 
@@ -201,6 +208,6 @@ final class LeaderFixture implements LastContactTimes {
 
     @Override
     public long replicaHeardAtNanos(int brokerId) {
-        return Long.MIN_VALUE;
+        return streaming.contains(brokerId) ? nowNanos : Long.MIN_VALUE;
     }
 }

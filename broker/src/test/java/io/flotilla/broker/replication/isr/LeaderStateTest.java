@@ -320,4 +320,28 @@ class LeaderStateTest {
         assertThat(heldMs).isBetween(50, 750);
         assertThat(leader.proposals()).isZero();
     }
+
+    @Test
+    void r17SilentFollowerOfAnIdlePartitionLeavesTheIsrAfterAQuery() {
+        var leader = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0).after(10_000);
+        long round = leader.queryEndOffset();
+        leader.sawRound(2, 0, round).after(LAG_MS_MAX - 250);
+        assertThat(leader.proposals()).isZero();
+        assertThat(leader.state().needsTicks()).isTrue();
+
+        assertThat(leader.after(250).proposedIsr()).containsExactly(1, 2);
+        assertThat(leader.controllerAgrees().state().isReadRoundConfirmed(round))
+                .isTrue();
+        assertThat(leader.after(10_000).proposals()).isEqualTo(1);
+        assertThat(leader.sawRound(3, 0, round).proposedIsr()).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void r17BusyFollowerMayEchoARoundLate() {
+        var leader = leaderWith(isr(1, 2, 3)).fetchedBy(2, 0).fetchedBy(3, 0).streaming(3);
+
+        leader.sawRound(2, 0, leader.queryEndOffset()).after(10_000);
+
+        assertThat(leader.proposals()).isZero();
+    }
 }

@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two brokers cannot reach each other. Both reach the third, which is the controller, and keep their partitions. */
 class FailedLinkTest {
@@ -31,13 +33,18 @@ class FailedLinkTest {
         place(QUEUE, leader, controller, unreachable);
     }
 
-    @Test
-    void jobsAreDoneWhileTheLeaderCannotReachTheCoordinator() {
+    /** After an idle period, the coordinator's next request is a read, which the unreachable replica cannot confirm. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 8})
+    void jobsAreDoneWhileTheLeaderCannotReachTheCoordinator(int idleSeconds) {
         place(InternalTopics.CONSUMER_OFFSETS, unreachable, controller, leader);
         assertJobIsDone("before");
 
         cutLink();
+        long cutNanos = queue.world.nowNanos();
+        queue.run(Duration.ofSeconds(idleSeconds));
         assertJobIsDone("during");
+        assertThat(Duration.ofNanos(queue.world.nowNanos() - cutNanos)).isLessThan(Duration.ofSeconds(15));
         assertThat(leaderOf(QUEUE)).isEqualTo(leader);
         assertThat(leaderOf(InternalTopics.CONSUMER_OFFSETS)).isEqualTo(unreachable);
 

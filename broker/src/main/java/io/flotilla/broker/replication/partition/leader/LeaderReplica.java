@@ -815,7 +815,7 @@ public final class LeaderReplica implements ReplicaRole {
         fetches.onHighWatermark(state.highWatermark(), state.leaderEpoch());
         endQueries.completeConfirmed(state);
         deletions.complete();
-        followerFetches.completeWithRecords(!endQueries.isEmpty());
+        followerFetches.completeWithRecords(!endQueries.isEmpty() || state.awaitsFollower());
         propose(nowNanos);
         if (needsTicks()) {
             context.keepTicking();
