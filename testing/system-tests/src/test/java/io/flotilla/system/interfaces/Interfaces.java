@@ -42,7 +42,7 @@ record Interfaces(Path root) {
                 "schemas", schemas(),
                 "java", javaApi(),
                 "kafka", kafkaVersions(),
-                "commands", commands("flotilla", Main.commandLine()),
+                "commands", commands(),
                 "scripts", scripts(),
                 "configs", configKeys(),
                 "metrics", metrics(),
@@ -74,6 +74,14 @@ record Interfaces(Path root) {
                 .flatMap(api -> IntStream.rangeClosed(api.minVersion(), api.maxVersion())
                         .mapToObj(version -> api.key().name + " v" + version))
                 .toList();
+    }
+
+    private List<String> commands() throws IOException {
+        List<String> lines = commands("flotilla", Main.commandLine());
+        find("(?s) REPLACED = .*?;", text("cli/src/main/java/io/flotilla/cli/KafkaArguments.java"))
+                .flatMap(rules -> find("new Rule\\(\\s*\"?([^\",]+)\"?,\\s*\"([^\"]+)", rules.group()))
+                .forEach(rule -> lines.add("rewritten for " + rule.group(1) + ": " + rule.group(2)));
+        return lines;
     }
 
     private static List<String> commands(String name, CommandLine command) {
