@@ -7,6 +7,9 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.proto.v1.ProduceResponse;
@@ -16,6 +19,7 @@ import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +34,7 @@ final class ReleasedData implements AutoCloseable {
     static final String CONTENT = "content.txt";
     static final String CONFIGS = "configs.txt";
     static final String SECURITY = "security.txt";
+    static final String BUCKET = "bucket";
     static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /** A topic that the dumps leave out, because its end moves when its transaction times out. */
@@ -39,15 +44,28 @@ final class ReleasedData implements AutoCloseable {
     private final String endpoint;
     private final Admin admin;
 
-    /** Starts a node on {@code home/data}. No record expires or is compacted, however old the data gets. */
+    /**
+     * Starts a node on {@code home/data}, with {@code home/bucket} if that exists. No record expires or is compacted,
+     * however old the data gets.
+     */
     ReleasedData(Path home, Map<String, String> overrides) {
+        this(new NodeProcess(home, properties(home, overrides)));
+    }
+
+    ReleasedData(NodeProcess node) {
+        this.node = node;
+        endpoint = node.property("listeners").replaceAll("CLIENT://|,.*", "");
+        node.start();
+        admin = new Admin(config(Map.of()));
+    }
+
+    static Map<String, String> properties(Path home, Map<String, String> overrides) {
         var endpoints =
                 FreePorts.take(3).stream().map(port -> "127.0.0.1:" + port).toList();
-        endpoint = endpoints.get(0);
         var properties = new TreeMap<String, String>();
         properties.put("node.id", "1");
         properties.put("cluster.id", "released-data");
-        properties.put("listeners", "CLIENT://" + endpoint + ",INTERNAL://" + endpoints.get(1));
+        properties.put("listeners", "CLIENT://" + endpoints.get(0) + ",INTERNAL://" + endpoints.get(1));
         properties.put("controller.quorum.bootstrap.servers", endpoints.get(1));
         properties.put("controller.quorum.voters", "1@" + endpoints.get(2));
         properties.put("http.listener", "none");
@@ -60,10 +78,14 @@ final class ReleasedData implements AutoCloseable {
         properties.put("transaction.state.log.num.partitions", "2");
         properties.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
         properties.put("super.users", "User:ANONYMOUS");
+        if (Files.exists(home.resolve(BUCKET))) {
+            properties.put("remote.storage.uri", home.resolve(BUCKET).toUri().toString());
+            properties.put("remote.log.manager.task.interval.ms", "100");
+            properties.put("log.retention.check.interval.ms", "100");
+            properties.put("backup.interval.ms", "2000");
+        }
         properties.putAll(overrides);
-        node = new NodeProcess(home, properties);
-        node.start();
-        admin = new Admin(config(Map.of()));
+        return properties;
     }
 
     void awaitReady() {
@@ -97,6 +119,19 @@ final class ReleasedData implements AutoCloseable {
                 .filter(name -> !name.startsWith("__") && !name.equals(OPEN_TRANSACTION))
                 .sorted()
                 .toList();
+    }
+
+    void createTopic(String topic, Map<String, String> configs) {
+        admin.createTopics(List.of(new NewTopic(topic, 1, 1).withConfigs(configs)))
+                .get(0)
+                .orThrow();
+    }
+
+    /** Returns the offset of the new record. */
+    long send(String topic, String value) {
+        try (var producer = new Producer(config(Map.of()))) {
+            return producer.send(ProducerRecord.of(topic, null, value)).join().offset();
+        }
     }
 
     /** Sends one record with this producer id and sequence to the topic "idempotent". */

@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
-import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.client.TopicResult;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
@@ -31,12 +29,11 @@ class ReleasedDataTest {
     Path home;
 
     @ParameterizedTest
-    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1"})
+    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1", "4f48bef, 15, 1"})
     void releasedDataIsIntactAcceptsWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
             throws IOException {
-        Path fixture = FIXTURES.resolve(release);
+        Path fixture = unpack(release);
         List<String> security = level < 7 ? List.of() : Files.readAllLines(fixture.resolve(ReleasedData.SECURITY));
-        ReleasedData.tar("-xzf", fixture.resolve(ReleasedData.ARCHIVE).toString(), "-C", home.toString());
         var configs = Files.readAllLines(fixture.resolve(ReleasedData.CONFIGS));
         try (var data = new ReleasedData(home, Map.of("producer.id.expiration.ms", Long.toString(Long.MAX_VALUE)))) {
             data.awaitReady();
@@ -54,14 +51,17 @@ class ReleasedDataTest {
                         .isEqualTo(Files.readAllLines(fixture.resolve(ReleasedCoordinators.STATE)));
                 coordinators.assertWorkResumes();
             }
+            if (Files.exists(home.resolve(ReleasedData.BUCKET))) {
+                ReleasedBucket.tierARecord(home, data);
+                ReleasedMirror.assertResumesAndPromote(home, data);
+            }
             assertProducerContinuesAt(data, producerId, 2);
             assertEveryTopicTakesAWrite(data);
             assertGroupResumes(data);
 
             int latest = data.admin().describeFeatures().brokers().get(0).maxLevel();
             assertThat(data.admin().upgradeFeatures(latest)).isEqualTo(latest);
-            assertThat(data.admin().createTopics(List.of(new NewTopic("new", 1, 1))))
-                    .allMatch(TopicResult::succeeded);
+            data.createTopic("new", Map.of());
             Await.until(
                     "the new topic is listed",
                     ReleasedData.TIMEOUT,
@@ -84,6 +84,28 @@ class ReleasedDataTest {
             assertThat(data.node().output().lines().filter(line -> line.contains(" ERROR ")))
                     .allMatch(line -> line.contains("possible data loss") && line.contains("topic trimmed"));
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource("4f48bef")
+    void releasedCheckpointIsRestored(String release) throws IOException {
+        Path fixture = unpack(release);
+        try (var data = ReleasedBucket.restore(home)) {
+            data.awaitReady();
+            assertThat(data.content())
+                    .containsExactlyElementsOf(Files.readAllLines(fixture.resolve(ReleasedData.CONTENT)));
+            assertThat(data.configs()).containsAll(Files.readAllLines(fixture.resolve(ReleasedData.CONFIGS)));
+            assertThat(data.security()).isEqualTo(Files.readAllLines(fixture.resolve(ReleasedData.SECURITY)));
+            assertThat(new ReleasedCoordinators(data).state())
+                    .isEqualTo(Files.readAllLines(fixture.resolve(ReleasedCoordinators.STATE)));
+            ReleasedMirror.assertPaused(data);
+        }
+    }
+
+    private Path unpack(String release) throws IOException {
+        Path fixture = FIXTURES.resolve(release);
+        ReleasedData.tar("-xzf", fixture.resolve(ReleasedData.ARCHIVE).toString(), "-C", home.toString());
+        return fixture;
     }
 
     private static void assertProducerContinuesAt(ReleasedData data, long producerId, int sequence) {

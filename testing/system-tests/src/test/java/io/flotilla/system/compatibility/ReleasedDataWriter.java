@@ -8,7 +8,6 @@ import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.NewPartitions;
-import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.OperationResult;
 import io.flotilla.client.Producer;
@@ -52,6 +51,7 @@ public final class ReleasedDataWriter {
     public static void main(String[] args) throws IOException {
         Path home = Path.of(args[0]).toAbsolutePath();
         Path fixture = Files.createDirectories(Path.of(args[1]));
+        Files.createDirectory(home.resolve(ReleasedData.BUCKET));
         try (var data = new ReleasedData(
                 home,
                 Map.of(
@@ -65,8 +65,25 @@ public final class ReleasedDataWriter {
                         "200"))) {
             data.awaitReady();
             beforeSnapshot(data);
+            ReleasedBucket.write(home, data);
+            ReleasedMirror.write(home, data);
             data.node().stop();
         }
+        writeAndKill(home, fixture);
+        // The ballast is 6 MiB of random bytes, and a cache could hide an unreadable bucket. A node re-creates both.
+        ReleasedData.tar(
+                "--exclude=metadata-ballast",
+                "--exclude=remote-cache",
+                "-czf",
+                fixture.resolve(ReleasedData.ARCHIVE).toString(),
+                "-C",
+                home.toString(),
+                "data",
+                ReleasedData.BUCKET,
+                ReleasedMirror.SOURCE + "/data");
+    }
+
+    private static void writeAndKill(Path home, Path fixture) throws IOException {
         try (var data = new ReleasedData(home, Map.of("message.max.bytes", "4096"))) {
             data.awaitReady();
             afterSnapshot(data);
@@ -96,19 +113,18 @@ public final class ReleasedDataWriter {
                 Files.write(fixture.resolve(ReleasedData.CONFIGS), data.configs());
                 Files.write(fixture.resolve(ReleasedData.SECURITY), data.security());
                 Files.write(fixture.resolve(ReleasedCoordinators.STATE), coordinators.state());
+                ReleasedBucket.awaitCheckpoint(home);
                 data.node().kill();
             }
         }
-        ReleasedData.tar("-czf", fixture.resolve(ReleasedData.ARCHIVE).toString(), "-C", home.toString(), "data");
     }
 
     private static void beforeSnapshot(ReleasedData data) {
-        create(data, "codecs", Map.of("segment.ms", "5000"));
-        create(data, "idempotent", Map.of());
-        create(data, "recreated", Map.of());
-        create(data, "trimmed", Map.of("segment.ms", "1", "durability", "replicated"));
-        create(
-                data,
+        data.createTopic("codecs", Map.of("segment.ms", "5000"));
+        data.createTopic("idempotent", Map.of());
+        data.createTopic("recreated", Map.of());
+        data.createTopic("trimmed", Map.of("segment.ms", "1", "durability", "replicated"));
+        data.createTopic(
                 "compacted",
                 Map.of("cleanup.policy", "compact", "segment.ms", "1", "min.cleanable.dirty.ratio", "0.01"));
         for (int i = 0; i < CODECS.size(); i++) {
@@ -129,14 +145,14 @@ public final class ReleasedDataWriter {
 
     private static void afterSnapshot(ReleasedData data) {
         var admin = data.admin();
-        create(data, "file-default", Map.of("message.timestamp.type", "LogAppendTime"));
+        data.createTopic("file-default", Map.of("message.timestamp.type", "LogAppendTime"));
         set(data, ConfigResource.allBrokers(), "message.max.bytes", "3145728");
-        create(data, "dynamic-default", Map.of());
+        data.createTopic("dynamic-default", Map.of());
         set(data, ConfigResource.topic("trimmed"), "max.message.bytes", "65536");
         assertThat(admin.createPartitions(List.of(new NewPartitions("trimmed", 2))))
                 .allMatch(OperationResult::succeeded);
         assertThat(admin.deleteTopics(List.of("recreated"))).allMatch(TopicResult::succeeded);
-        create(data, "recreated", Map.of());
+        data.createTopic("recreated", Map.of());
         for (int i = 0; i < CODECS.size(); i++) {
             produce(data, "codecs", CODECS.get(i), 15 + 3 * i);
         }
@@ -145,7 +161,7 @@ public final class ReleasedDataWriter {
         admin.deleteRecords(Map.of(new TopicPartition("trimmed", 0), 10L));
         data.produceSequence(FIRST_PRODUCER_ID, 1);
         secure(data, "bob");
-        create(data, "kafka", Map.of());
+        data.createTopic("kafka", Map.of());
         CODECS.forEach(codec -> produceAsKafka(data, codec));
         commit(data, "assigned", new TopicPartition("compacted", 0), 9);
         assertThat(admin.groups().deleteConsumerGroups(List.of("deleted"))).allMatch(OperationResult::succeeded);
@@ -170,11 +186,6 @@ public final class ReleasedDataWriter {
             Futures.getUnchecked(producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(
                     "kafka", 0, BASE_TIMESTAMP_MS, codec, codec.repeat(40))));
         }
-    }
-
-    private static void create(ReleasedData data, String topic, Map<String, String> configs) {
-        assertThat(data.admin().createTopics(List.of(new NewTopic(topic, 1, 1).withConfigs(configs))))
-                .allMatch(TopicResult::succeeded);
     }
 
     private static void set(ReleasedData data, ConfigResource resource, String key, String value) {

@@ -69,7 +69,11 @@ public final class RemoteFixture {
 
     /** The base offset of a replica's first segment on disk; 0 if it has none. */
     public static long localStart(LocalCluster<?> cluster, int nodeId, String topic, int partition) {
-        return children(cluster.home(nodeId).resolve("data").toFile())
+        return localStart(cluster.home(nodeId).resolve("data"), topic, partition);
+    }
+
+    public static long localStart(Path logDir, String topic, int partition) {
+        return children(logDir.toFile())
                 .filter(log -> log.getName().startsWith(topic + "-" + partition + "."))
                 .flatMap(RemoteFixture::children)
                 .map(File::getName)
