@@ -33,7 +33,6 @@ import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.LocalCluster;
 import java.io.IOException;
-import java.net.URLClassLoader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -53,24 +52,20 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * Reads partition 0 of a topic through every protocol, and through the Java clients of the releases. The cluster needs
- * the HTTP API. Owned and closed by one test.
+ * the HTTP API. Owned by one test.
  */
-final class EveryReader implements AutoCloseable {
+final class EveryReader {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final LocalCluster<?> cluster;
     private final Map<String, Reader> readers = new LinkedHashMap<>();
-    private final List<URLClassLoader> releases = new ArrayList<>();
 
     /** Reads from the first record at or after a timestamp, at least up to an offset. */
     private interface Reader {
         List<?> read(String topic, long fromMs, long lastOffset) throws Exception;
     }
 
-    EveryReader(LocalCluster<?> cluster) throws Exception {
-        this(cluster, List.of(Release.FIRST, Release.SECOND, Release.THIRD));
-    }
-
+    /** Compiles those of the releases that are not cached. */
     EveryReader(LocalCluster<?> cluster, List<String> releaseCommits) throws Exception {
         this.cluster = cluster;
         String servers = cluster.layout().bootstrapServers();
@@ -84,8 +79,7 @@ final class EveryReader implements AutoCloseable {
         readers.put("a Consume stub", this::consume);
         readers.put("the HTTP API", this::http);
         for (String commit : releaseCommits) {
-            URLClassLoader loader = Release.of(commit).clientLoader();
-            releases.add(loader);
+            ClassLoader loader = Release.of(commit).clientLoader();
             var read = loader.loadClass(JavaClientReader.class.getName())
                     .getMethod("read", String.class, String.class, long.class, long.class);
             readers.put("the Java client of " + commit, (topic, fromMs, last) ->
@@ -383,12 +377,5 @@ final class EveryReader implements AutoCloseable {
                 .map(header -> RecordText.header(
                         header.getKey(), header.hasValue() ? header.getValue().toByteArray() : null))
                 .toList();
-    }
-
-    @Override
-    public void close() throws IOException {
-        for (URLClassLoader release : releases) {
-            release.close();
-        }
     }
 }

@@ -14,27 +14,24 @@ import io.flotilla.model.record.Codec;
 import io.flotilla.system.compatibility.MixedWriter.Written;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Every protocol and released client reads the same records from a log that mixes Kafka and protobuf batches of every
- * codec. Tagged "process" because compiling the releases needs the packaged build.
- */
+/** Every protocol reads the same records from a log that mixes Kafka and protobuf batches of every codec. */
 @Tag("process")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MixedEncodingsTest {
     @RegisterExtension
-    static final InProcessCluster CLUSTER = InProcessCluster.ofNodes(
+    final InProcessCluster cluster = InProcessCluster.ofNodes(
             2,
             Map.of(
                     "http.api.enable",
@@ -48,22 +45,22 @@ class MixedEncodingsTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private static EveryReader readers;
+    private EveryReader readers;
 
-    @BeforeAll
-    static void loadReleases() throws Exception {
-        readers = new EveryReader(CLUSTER);
+    /** The releases whose Java clients read too. */
+    List<String> releases() {
+        return List.of();
     }
 
-    @AfterAll
-    static void closeReleases() throws IOException {
-        readers.close();
+    @BeforeAll
+    void openReaders() throws Exception {
+        readers = new EveryReader(cluster, releases());
     }
 
     @Test
     void everyClientReadsTheSameRecordsBothBeforeAndAfterCompaction() throws Exception {
         createTopic("compacted", Map.of());
-        try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), "compacted")) {
+        try (var writer = new MixedWriter(cluster.layout().bootstrapServers(), "compacted")) {
             writer.writeEdgeCases();
             writer.writeUniqueKeys();
             List<Written> log = writer.written();
@@ -75,7 +72,7 @@ class MixedEncodingsTest {
 
             var compact = List.of(
                     ConfigChange.set("cleanup.policy", "compact"), ConfigChange.set("max.compaction.lag.ms", "1"));
-            CLUSTER.admin()
+            cluster.admin()
                     .alterConfigs(Map.of(ConfigResource.topic("compacted"), compact))
                     .forEach(OperationResult::orThrow);
             List<Written> survivors = writer.awaitCompaction();
@@ -115,7 +112,7 @@ class MixedEncodingsTest {
                         "compact",
                         "max.compaction.lag.ms",
                         "1"));
-        try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), topic)) {
+        try (var writer = new MixedWriter(cluster.layout().bootstrapServers(), topic)) {
             writer.writeKeyedEdgeCases();
 
             readers.assertAllRead(topic, writer.awaitCompaction());
@@ -128,13 +125,13 @@ class MixedEncodingsTest {
     void everyClientReadsTheSameRecordsAfterReassignment() throws Exception {
         List<Written> log = write("moved", Map.of());
 
-        CLUSTER.admin()
+        cluster.admin()
                 .alterPartitionReassignments(Map.of(new TopicPartition("moved", 0), List.of(2)))
                 .forEach(OperationResult::orThrow);
         Await.until(
                 "only broker 2 has the partition",
                 TIMEOUT,
-                () -> CLUSTER.awaitLeader("moved", 0).replicas().equals(List.of(2)));
+                () -> cluster.awaitLeader("moved", 0).replicas().equals(List.of(2)));
         readers.awaitLeader("moved");
 
         assertHoldsEveryFormat("moved");
@@ -147,7 +144,7 @@ class MixedEncodingsTest {
         createTopic("transactional", Map.of());
         List<Written> committed = new ArrayList<>();
         try (var producer = new Producer(
-                Map.of("bootstrap.servers", CLUSTER.layout().bootstrapServers(), "transactional.id", "writer"))) {
+                Map.of("bootstrap.servers", cluster.layout().bootstrapServers(), "transactional.id", "writer"))) {
             producer.initTransactions();
             for (int i = 0; i < 4; i++) {
                 var record = ProducerRecord.of("transactional", null, "value " + i);
@@ -165,13 +162,13 @@ class MixedEncodingsTest {
         readers.assertAllRead("transactional", committed);
     }
 
-    private static void createTopic(String topic, Map<String, String> configs) {
-        CLUSTER.createTopic(new NewTopic(topic, 0, 0, configs, Map.of(0, List.of(1))));
+    private void createTopic(String topic, Map<String, String> configs) {
+        cluster.createTopic(new NewTopic(topic, 0, 0, configs, Map.of(0, List.of(1))));
     }
 
-    private static List<Written> write(String topic, Map<String, String> configs) {
+    private List<Written> write(String topic, Map<String, String> configs) {
         createTopic(topic, configs);
-        try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), topic)) {
+        try (var writer = new MixedWriter(cluster.layout().bootstrapServers(), topic)) {
             writer.writeEdgeCases();
             writer.writeUniqueKeys();
             assertHoldsEveryFormat(topic);
@@ -179,7 +176,7 @@ class MixedEncodingsTest {
         }
     }
 
-    private static void assertHoldsEveryFormat(String topic) {
+    private void assertHoldsEveryFormat(String topic) {
         assertThat(readers.storedFormats(topic)).isEqualTo(EveryReader.formats("kafka", "protobuf"));
     }
 }

@@ -39,8 +39,8 @@ class MixedEncodingsUpgradeTest {
         CLUSTER.createTopic(TOPIC, 1, 3);
         CLUSTER.createOffsetsTopic();
         ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
-        try (var readers = new EveryReader(CLUSTER);
-                var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), TOPIC)) {
+        var readers = new EveryReader(CLUSTER, Release.ALL);
+        try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), TOPIC)) {
             Future<?> load = executor.scheduleWithFixedDelay(writer::writeEdgeCases, 0, 200, TimeUnit.MILLISECONDS);
             awaitMoreRecords(writer, load);
 

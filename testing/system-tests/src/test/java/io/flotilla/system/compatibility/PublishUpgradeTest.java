@@ -90,9 +90,8 @@ class PublishUpgradeTest {
                         .getOffset())
                 .as("after the transaction's record and marker")
                 .isEqualTo(RECORDS + 2);
-        try (var readers = new EveryReader(CLUSTER)) {
-            assertThat(readers.storedFormats(TOPIC)).containsExactlyInAnyOrder("protobuf NONE", "kafka NONE");
-        }
+        var readers = new EveryReader(CLUSTER, List.of());
+        assertThat(readers.storedFormats(TOPIC)).containsExactlyInAnyOrder("protobuf NONE", "kafka NONE");
     }
 
     /** The first batch has only its own timestamps, the last only the broker's, and one between has both. */

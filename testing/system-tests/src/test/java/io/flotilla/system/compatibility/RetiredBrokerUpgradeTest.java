@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node of the last release dies for good before the cluster is upgraded. */
+/** A node of version 0.2.0 dies for good before the cluster is upgraded. */
 @Tag("process")
 class RetiredBrokerUpgradeTest {
     @RegisterExtension

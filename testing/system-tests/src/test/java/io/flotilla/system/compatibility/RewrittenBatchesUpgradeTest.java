@@ -47,8 +47,8 @@ class RewrittenBatchesUpgradeTest {
         CLUSTER.createTopic(new NewTopic(RETRIED, 2, 3)
                 .withConfigs(Map.of("compression.type", "zstd", "max.message.bytes", "20000")));
         CLUSTER.createOffsetsTopic();
-        try (var readers = new EveryReader(CLUSTER);
-                var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), COMPACTED)) {
+        var readers = new EveryReader(CLUSTER, Release.ALL);
+        try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), COMPACTED)) {
             compactAndRead(writer, readers);
             retryAllAndPublish();
             for (int id : CLUSTER.layout().ids()) {

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /** A released version, which scripts/build-release.sh compiles from git history and caches. */
@@ -14,6 +18,12 @@ public record Release(Path directory) {
     public static final String SECOND = "fc2caed";
     public static final String THIRD = "4f9dc50";
     public static final String FOURTH = "4f48bef";
+    public static final List<String> ALL = List.of(FIRST, SECOND, THIRD, FOURTH);
+
+    /**
+     * Never released: unloading a copy of Netty's native library unbinds the native methods of this JVM's own Netty.
+     */
+    private static final Map<Release, ClassLoader> LOADERS = new HashMap<>();
 
     public static Release of(String commit) throws Exception {
         Shell.Run built = Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("build-release.sh") + "' " + commit);
@@ -26,23 +36,24 @@ public record Release(Path directory) {
         return directory.resolve("lib");
     }
 
-    /** A loader that links the test classes to the release's client and shares the libraries. The caller closes it. */
-    public URLClassLoader clientLoader() throws IOException {
-        URL[] path = {
-            lib().resolve("flotilla-client.jar").toUri().toURL(),
-            Release.class.getProtectionDomain().getCodeSource().getLocation()
-        };
-        return new URLClassLoader(path, Release.class.getClassLoader()) {
-            @Override
-            protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-                if (!name.startsWith("io.flotilla.")) {
-                    return super.loadClass(name, resolve);
-                }
-                synchronized (getClassLoadingLock(name)) {
-                    Class<?> loaded = findLoadedClass(name);
-                    return loaded != null ? loaded : findClass(name);
-                }
+    /** A loader that links the test classes to the release's client and libraries. */
+    public ClassLoader clientLoader() throws IOException {
+        synchronized (LOADERS) {
+            if (!LOADERS.containsKey(this)) {
+                LOADERS.put(this, newLoader());
             }
-        };
+            return LOADERS.get(this);
+        }
+    }
+
+    private ClassLoader newLoader() throws IOException {
+        List<URL> path = new ArrayList<>();
+        path.add(Release.class.getProtectionDomain().getCodeSource().getLocation());
+        try (var jars = Files.newDirectoryStream(lib())) {
+            for (Path jar : jars) {
+                path.add(jar.toUri().toURL());
+            }
+        }
+        return new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
 }
