@@ -2,6 +2,6 @@ apiVersion: v2
 name: flotilla
 description: A Kafka-compatible distributed log
 type: application
-version: 0.4.0-SNAPSHOT
-appVersion: 0.4.0-SNAPSHOT
+version: 0.5.0-SNAPSHOT
+appVersion: 0.5.0-SNAPSHOT
 kubeVersion: ">=1.30.0-0"
