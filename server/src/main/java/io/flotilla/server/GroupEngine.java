@@ -34,7 +34,11 @@ final class GroupEngine {
         Groups.Offsets offsets = base.config.groups().offsets();
         Groups.Quota limits = base.config.groups().quota();
         this.quota = GroupQuota.of(
-                limits.groupsMax(), limits.memberBytesMax(), limits.offsetBytesMax(), CoordinatorRuntime::newCounter);
+                limits.groupsMax(),
+                limits.memberBytesMax(),
+                limits.offsetBytesMax(),
+                CoordinatorRuntime::newCounter,
+                CoordinatorRuntime::newUsage);
         this.hosted = base.coordinators.register(
                 InternalTopic.OFFSETS,
                 new InternalTopicCreator.Settings(offsets.partitions(), offsets.replicationFactor()),

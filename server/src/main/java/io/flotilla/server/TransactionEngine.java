@@ -43,7 +43,7 @@ final class TransactionEngine {
         this.base = base;
         Transactions config = base.config.transactions();
         this.peers = base.coordinators.newPeerClient();
-        this.quota = new TransactionQuota(config.bytesMax(), CoordinatorRuntime.newCounter());
+        this.quota = new TransactionQuota(CoordinatorRuntime.newUsage(config.bytesMax()));
         var groups = new CoordinatorLocator(InternalTopic.OFFSETS, base.image, base.image);
         // Markers create no topic: a group joins a transaction only after its topic exists.
         var markers = new Router<>(

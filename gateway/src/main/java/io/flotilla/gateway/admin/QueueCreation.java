@@ -104,7 +104,11 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
 
     /** A reset of no partitions changes nothing, but fails for a consumer group and at the coordinator's limits. */
     private CompletableFuture<Void> checkGroup(String group) {
-        return call.toCoordinator(group, ShareRequest.newBuilder().setReset(ResetShareState.getDefaultInstance()))
+        return call.toCoordinator(
+                        group,
+                        ShareRequest.newBuilder()
+                                .setReset(ResetShareState.newBuilder()
+                                        .setPrincipal(call.caller().principal())))
                 .exceptionally(
                         failure -> switch (StatusErrors.ofFailure(failure).code()) {
                             case NON_EMPTY_GROUP -> ShareResponse.getDefaultInstance(); // workers may start first

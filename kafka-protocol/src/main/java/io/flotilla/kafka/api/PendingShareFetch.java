@@ -114,7 +114,8 @@ final class PendingShareFetch {
                 body.maxRecords() - lockedRecords,
                 (int) (bytesMax - lockedBytes),
                 0,
-                body.shareAcquireMode() != ShareAcquireMode.RECORD_LIMIT.id());
+                body.shareAcquireMode() != ShareAcquireMode.RECORD_LIMIT.id(),
+                caller.principal());
         CompletableFuture<AcquireResult> next =
                 context.shares().acquire(session.group, remaining, params, waitMs, caller);
         acquiring = next;

@@ -125,6 +125,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a broker that replaces a log directory with an unused one keeps its other logs. */
     public static final int DISK_REPLACEMENT = 16;
 
+    /** From this level on: coordinators store which principal a group, transactional id or key counts against. */
+    public static final int STATE_OWNERS = 16;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

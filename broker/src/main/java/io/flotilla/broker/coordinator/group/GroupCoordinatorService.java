@@ -21,6 +21,8 @@ import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
 import io.flotilla.broker.coordinator.group.core.request.OffsetResult;
 import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
 import io.flotilla.broker.coordinator.runtime.Coordinator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.share.core.ShareDecision;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
@@ -44,12 +46,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Coordinates the groups of the offsets partitions that this broker leads, on a {@link CoordinatorRuntime}. Any thread
  * may call it; callbacks and streams are called on their shard's loop, or on the caller's thread if its queue is full.
+ * A request that can create a group names the principal that the group then counts against.
  */
 public final class GroupCoordinatorService implements Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinatorService.class);
@@ -57,6 +61,7 @@ public final class GroupCoordinatorService implements Coordinator {
     private static final long RETRY_AFTER_MS = 50;
 
     private final CoordinatorRuntime<GroupStateMachine> runtime;
+    private final CoordinatorLocator locator;
     private final TransactionClient transactions;
 
     /** Shared by the shards, because updating it for a new image compares all topics. Guarded by this. */
@@ -69,11 +74,12 @@ public final class GroupCoordinatorService implements Coordinator {
             List<Assignor> assignors,
             GroupQuota quota,
             TransactionClient transactions) {
+        this.locator = ports.locator();
         this.transactions = transactions;
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 () -> new GroupStateMachine(
-                        isShareGroup -> new GroupCore(settings, assignors, quota, isShareGroup),
+                        (accounts, isShareGroup) -> new GroupCore(settings, assignors, accounts, isShareGroup),
                         quota,
                         ports.clock(),
                         this::topicsOf,
@@ -95,8 +101,11 @@ public final class GroupCoordinatorService implements Coordinator {
     // ---- member streams ------------------------------------------------------------------------------------------
 
     /** Adds a new member, or attaches the stream to a member that reconnects. */
-    public void join(JoinParams join, MemberStream stream) {
-        runtime.withShard(join.group(), shard -> MemberRequests.join(shard, join, stream), stream::end);
+    public void join(JoinParams join, String principal, MemberStream stream) {
+        runtime.withShard(
+                join.group(),
+                shard -> MemberRequests.join(shard, join, locator.ownerOf(principal), stream),
+                stream::end);
     }
 
     public void heartbeat(Heartbeat heartbeat, MemberStream stream) {
@@ -116,27 +125,31 @@ public final class GroupCoordinatorService implements Coordinator {
     // ---- requests ------------------------------------------------------------------------------------------------
 
     /** Commits offsets, with one result for each. */
-    public void commit(OffsetCommit commit, ResultCallback<List<OffsetResult>> callback) {
-        submitCommit(commit.group(), (core, now) -> core.commit(commit, now), callback);
+    public void commit(OffsetCommit commit, String principal, ResultCallback<List<OffsetResult>> callback) {
+        submitCommit(commit.group(), principal, (core, now) -> core.commit(commit, now), callback);
     }
 
     private <R> void submitCommit(
-            String group, BiFunction<GroupCore, EventTime, Decision<R>> operation, ResultCallback<R> callback) {
+            String group,
+            String principal,
+            BiFunction<GroupCore, EventTime, Decision<R>> operation,
+            ResultCallback<R> callback) {
         runtime.withShard(
                 group,
                 shard -> shard.checkSpace(SpaceUse.OFFSET_COMMIT)
-                        .ifPresentOrElse(
-                                callback::onFailure, () -> shard.submit(groups -> groups.run(operation), callback)),
+                        .ifPresentOrElse(callback::onFailure, () -> shard.submit(as(principal, operation), callback)),
                 callback::onFailure);
     }
 
     /** Adds the group to a transaction, and commits offsets that take effect when the transaction does. */
-    public void commit(OffsetCommit commit, Enlistment enlistment, ResultCallback<List<OffsetResult>> callback) {
+    public void commit(
+            OffsetCommit commit, String principal, Enlistment enlistment, ResultCallback<List<OffsetResult>> callback) {
         ProducerIdAndEpoch producer = enlistment.producer();
         var number = new CompletableFuture<Long>();
         var written = new CompletableFuture<Runnable>();
         var submitted = number.thenAccept(known -> submitCommit(
                 commit.group(),
+                principal,
                 (core, now) -> core.commit(commit, new TransactionRef(producer.id(), producer.epoch(), known), now),
                 ResultCallback.of(
                         results -> written.complete(() -> callback.onResult(results)),
@@ -241,8 +254,12 @@ public final class GroupCoordinatorService implements Coordinator {
     }
 
     /** Atomically sets or deletes offsets of a group that has no members. */
-    public void reset(String group, List<OffsetCommit.Entry> offsets, ResultCallback<List<OffsetResult>> callback) {
-        submit(group, (core, now) -> core.reset(group, offsets, now), callback);
+    public void reset(
+            String group,
+            String principal,
+            List<OffsetCommit.Entry> offsets,
+            ResultCallback<List<OffsetResult>> callback) {
+        submit(group, principal, (core, now) -> core.reset(group, offsets, now), callback);
     }
 
     /**
@@ -285,23 +302,44 @@ public final class GroupCoordinatorService implements Coordinator {
         runtime.submit(group, groups -> groups.run(operation), callback);
     }
 
+    public <R> void submit(
+            String group,
+            String principal,
+            BiFunction<GroupCore, EventTime, Decision<R>> operation,
+            ResultCallback<R> callback) {
+        runtime.submit(group, as(principal, operation), callback);
+    }
+
+    private <R> Function<GroupStateMachine, CoordinatorResult<R>> as(
+            String principal, BiFunction<GroupCore, EventTime, Decision<R>> operation) {
+        return groups -> groups.as(locator.ownerOf(principal)).run(operation);
+    }
+
     /** Like {@link #submit}, for a share group. */
     public <R> void submitShare(
             String group, BiFunction<ShareGroups, EventTime, ShareDecision<R>> operation, ResultCallback<R> callback) {
         runtime.submit(group, groups -> groups.runShare(operation), callback);
     }
 
+    public <R> void submitShare(
+            String group,
+            String principal,
+            BiFunction<ShareGroups, EventTime, ShareDecision<R>> operation,
+            ResultCallback<R> callback) {
+        runtime.submit(group, groups -> groups.as(locator.ownerOf(principal)).runShare(operation), callback);
+    }
+
     /** Like {@link #submit}, for a JoinGroup or SyncGroup request, which a later operation may complete. */
     public void submitParked(
             String group,
+            String principal,
             long requestId,
             BiFunction<GroupCore, EventTime, Decision<Optional<ClassicResponse>>> operation,
             ResultCallback<ClassicResponse> callback) {
         runtime.withShard(
                 group,
                 shard -> shard.ifLoaded(
-                        groups ->
-                                shard.submit(loaded -> loaded.run(operation), groups.parked.park(requestId, callback)),
+                        groups -> shard.submit(as(principal, operation), groups.parked.park(requestId, callback)),
                         callback::onFailure),
                 callback::onFailure);
     }

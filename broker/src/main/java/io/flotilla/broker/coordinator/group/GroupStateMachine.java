@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.group;
 
 import io.flotilla.broker.coordinator.group.core.Decision;
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.group.core.GroupAccounts;
 import io.flotilla.broker.coordinator.group.core.GroupCore;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.group.core.GroupTopics;
@@ -42,6 +43,7 @@ final class GroupStateMachine implements CoordinatorStateMachine {
 
     private static final long RESOLVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private final GroupAccounts accounts;
     private final GroupCore core;
     private final ShareGroups shares;
     private final Clock clock;
@@ -66,28 +68,41 @@ final class GroupStateMachine implements CoordinatorStateMachine {
      * @param resolver asks the coordinator about a transaction whose offsets have been pending for a whole interval
      */
     GroupStateMachine(
-            Function<Predicate<String>, GroupCore> cores,
+            BiFunction<GroupAccounts, Predicate<String>, GroupCore> cores,
             GroupQuota quota,
             Clock clock,
             Function<MetadataImage, GroupTopics> topics,
             BiConsumer<String, TransactionRef> resolver) {
         this.resolver = resolver;
         this.nextScanNanos = clock.nanos();
-        this.shares = new ShareGroups(quota, this::isConsumerGroup);
-        this.core = cores.apply(shares::contains);
+        this.accounts = new GroupAccounts(quota);
+        this.shares = new ShareGroups(accounts, this::isConsumerGroup);
+        this.core = cores.apply(accounts, shares::contains);
         this.clock = clock;
         this.topics = topics;
     }
 
+    /** Makes the next operation one of this owner; see {@link GroupAccounts#actFor}. */
+    GroupStateMachine as(long owner) {
+        accounts.actFor(owner);
+        return this;
+    }
+
     <R> CoordinatorResult<R> run(BiFunction<GroupCore, EventTime, Decision<R>> operation) {
-        return toResult(operation.apply(core, now()), DELETED_ON_REQUEST);
+        return withOwners(toResult(operation.apply(core, now()), DELETED_ON_REQUEST));
     }
 
     <R> CoordinatorResult<R> runShare(BiFunction<ShareGroups, EventTime, ShareDecision<R>> operation) {
         ShareDecision<R> decision = operation.apply(shares, now());
-        return decision.error() != null
-                ? CoordinatorResult.rejected(decision.error())
-                : CoordinatorResult.of(decision.records(), Objects.requireNonNull(decision.value()));
+        return withOwners(
+                decision.error() != null
+                        ? CoordinatorResult.rejected(decision.error())
+                        : CoordinatorResult.of(decision.records(), Objects.requireNonNull(decision.value())));
+    }
+
+    private <R> CoordinatorResult<R> withOwners(CoordinatorResult<R> result) {
+        List<CoordinatorRecord> owners = accounts.takeRecords();
+        return owners.isEmpty() ? result : plus(result, owners);
     }
 
     private boolean isConsumerGroup(String group) {
@@ -113,18 +128,20 @@ final class GroupStateMachine implements CoordinatorStateMachine {
     public void replay(long offset, CoordinatorRecord record) {
         core.replay(record);
         shares.replay(record);
+        accounts.replay(record);
     }
 
     @Override
     public CoordinatorResult<?> onLoaded(MetadataImage image) {
-        return plus(toResult(core.loaded(topics.apply(image), now()), DELETED_ON_REQUEST), shares.loaded(image));
+        return withOwners(
+                plus(toResult(core.loaded(topics.apply(image), now()), DELETED_ON_REQUEST), shares.loaded(image)));
     }
 
     @Override
     public CoordinatorResult<?> onMetadata(MetadataImage image) {
-        return plus(
+        return withOwners(plus(
                 toResult(core.topicsChanged(topics.apply(image), now()), DELETED_ON_REQUEST),
-                shares.topicsChanged(image));
+                shares.topicsChanged(image)));
     }
 
     @Override
@@ -156,7 +173,7 @@ final class GroupStateMachine implements CoordinatorStateMachine {
             nextScanNanos = nanos() + RESOLVE_INTERVAL_NANOS;
         }
         shares.tick(now());
-        return toResult(core.tick(now()), "expired");
+        return withOwners(toResult(core.tick(now()), "expired"));
     }
 
     @Override

@@ -27,13 +27,13 @@ final class MemberRequests {
      * A reconnecting member gets its assignment without a write, so leadership must be confirmed: an isolated
      * coordinator would return partitions that another member owns by now.
      */
-    static void join(CoordinatorShard<GroupStateMachine> shard, JoinParams join, MemberStream stream) {
+    static void join(CoordinatorShard<GroupStateMachine> shard, JoinParams join, long owner, MemberStream stream) {
         var id = new MemberStreamId(join.group(), join.memberId(), join.peer().connection());
         shard.ifLoaded(
                 groups -> shard.submit(
                         loaded -> {
                             loaded.streams.add(id.connection(), stream);
-                            return loaded.run((core, now) -> core.join(join, now));
+                            return loaded.as(owner).run((core, now) -> core.join(join, now));
                         },
                         callback(shard, groups, id, stream, assignment -> {
                             logJoin(join, assignment);

@@ -96,6 +96,7 @@ public final class KvCoordinatorService implements Coordinator {
             var context = new CallContext(request.getPrincipal(), "", request.getHost(), "", Long.MAX_VALUE, "");
             this.caller = new KvCaller(
                     request.getPrincipal(),
+                    ports.locator().ownerOf(request.getPrincipal()),
                     authorizer.isUnrestricted(request.getPrincipal()),
                     key -> authorizer.allows(context, AclOperation.READ, Resource.key(key)),
                     key -> key.isEmpty()
@@ -133,7 +134,7 @@ public final class KvCoordinatorService implements Coordinator {
             KvResponse result;
             try {
                 authorizer.requireReady(caller.principal());
-                if (mayWait && request.getWaitMs() > 0 && state.waiting.size() >= waitingMax) {
+                if (mayWait && request.getWaitMs() > 0 && !state.waiting.hasRoomFor(caller.principal())) {
                     return CoordinatorResult.rejected(FlotillaError.notApplied(
                             ErrorCode.OVERLOADED,
                             waitingMax + " watches and lock requests are waiting, which is the limit; retry later"));
@@ -148,6 +149,7 @@ public final class KvCoordinatorService implements Coordinator {
             }
             // Resumes in a later task, so that the response waits for the commit of the change that woke it.
             state.waiting.add(
+                    caller.principal(),
                     awaited,
                     waitEndNanos,
                     (revision, changed) ->

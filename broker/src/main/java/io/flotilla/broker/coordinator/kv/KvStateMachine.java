@@ -25,7 +25,7 @@ final class KvStateMachine implements CoordinatorStateMachine {
     /** Few, so that a mass expiry of full leases neither fills the append queue nor blocks renewals. */
     private static final int EXPIRIES_PER_TICK_MAX = 8;
 
-    final WaitingRequests waiting = new WaitingRequests();
+    final WaitingRequests waiting;
     final KvCore core;
 
     private final ShardLog log;
@@ -44,6 +44,7 @@ final class KvStateMachine implements CoordinatorStateMachine {
             LongAdder expiredLeases,
             Runnable onDeadlineChanged,
             BooleanSupplier storesDigests) {
+        this.waiting = new WaitingRequests(settings.waitingMax());
         this.core = new KvCore(settings, waiting::onKey, storesDigests);
         this.log = log;
         this.clock = clock;

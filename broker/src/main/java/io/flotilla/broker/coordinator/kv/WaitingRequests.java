@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.kv;
 
 import io.flotilla.broker.coordinator.kv.core.KeyRange;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.record.QuotaUsage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -24,6 +25,7 @@ final class WaitingRequests {
     /** How many ranges are prefixes of each length. */
     private final NavigableMap<Integer, Integer> prefixLengths = new TreeMap<>();
 
+    private final QuotaUsage<String> usage;
     private long added;
 
     /** Continues a request. */
@@ -36,15 +38,29 @@ final class WaitingRequests {
     }
 
     private record Waiter(
-            long number, KeyRange range, long deadlineNanos, Resume resume, Consumer<FlotillaError> onFailure) {}
+            long number,
+            String principal,
+            KeyRange range,
+            long deadlineNanos,
+            Resume resume,
+            Consumer<FlotillaError> onFailure) {}
+
+    WaitingRequests(long countMax) {
+        this.usage = QuotaUsage.singleThreaded(countMax);
+    }
+
+    boolean hasRoomFor(String principal) {
+        return usage.admits(principal, 1);
+    }
 
     int size() {
         return byDeadline.size();
     }
 
-    void add(KeyRange range, long deadlineNanos, Resume resume, Consumer<FlotillaError> onFailure) {
-        var waiter = new Waiter(added++, range, deadlineNanos, resume, onFailure);
+    void add(String principal, KeyRange range, long deadlineNanos, Resume resume, Consumer<FlotillaError> onFailure) {
+        var waiter = new Waiter(added++, principal, range, deadlineNanos, resume, onFailure);
         byDeadline.add(waiter);
+        usage.add(principal, 1);
         byRange.computeIfAbsent(range, absent -> new LinkedHashSet<>()).add(waiter);
         count(range, 1);
     }
@@ -79,6 +95,7 @@ final class WaitingRequests {
 
     private void resume(Waiter waiter, long revision, boolean changed) {
         byDeadline.remove(waiter);
+        usage.add(waiter.principal(), -1);
         byRange.computeIfPresent(
                 waiter.range(), (range, waiters) -> waiters.remove(waiter) && waiters.isEmpty() ? null : waiters);
         count(waiter.range(), -1);

@@ -1,15 +1,20 @@
 package io.flotilla.broker.coordinator.runtime;
 
+import com.google.common.hash.Hashing;
 import io.flotilla.broker.replication.partition.context.BrokerEndpoints;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.record.QuotaUsage;
+import io.flotilla.model.security.Acl;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -49,6 +54,15 @@ public final class CoordinatorLocator {
     public int featureLevel() {
         MetadataImage now = image.get();
         return now.revision() > 0 ? now.featureLevel() : 0;
+    }
+
+    /** The owner to store with a principal's state: a fingerprint, so that its size is fixed. */
+    public long ownerOf(String principal) {
+        return principal.startsWith(Acl.USER) && featureLevel() >= FeatureRange.STATE_OWNERS
+                ? Hashing.farmHashFingerprint64()
+                        .hashString(principal, StandardCharsets.UTF_8)
+                        .asLong()
+                : QuotaUsage.NO_OWNER;
     }
 
     /** Empty while the topic does not exist. */

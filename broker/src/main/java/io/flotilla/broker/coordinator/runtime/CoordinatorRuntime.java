@@ -12,12 +12,14 @@ import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.QuotaCounter;
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.model.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
@@ -82,6 +84,11 @@ public final class CoordinatorRuntime<S extends CoordinatorStateMachine> impleme
     /** A counter that shards on different loops can share. */
     public static QuotaCounter newCounter() {
         return new AtomicLong()::addAndGet;
+    }
+
+    /** A limit that shards on different loops can share. */
+    public static QuotaUsage<Long> newUsage(long limit) {
+        return new QuotaUsage<>(limit, CoordinatorRuntime::newCounter, new ConcurrentHashMap<>());
     }
 
     @Override

@@ -32,6 +32,7 @@ final class ShareStateLoader {
         var request = LoadShareState.newBuilder()
                 .setPartition(ShareGroups.message(context.id))
                 .setReservedBytes(reservedBytes)
+                .setPrincipal(first == null ? "" : first.principal())
                 .setLeaderEpoch(context.leaderEpoch);
         if (first != null
                 && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default

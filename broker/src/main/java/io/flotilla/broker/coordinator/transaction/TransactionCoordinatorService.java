@@ -99,22 +99,31 @@ public final class TransactionCoordinatorService implements Coordinator {
             int timeoutMs,
             ProducerIdAndEpoch expected,
             long lockToken,
+            String principal,
             ResultCallback<ProducerIdAndEpoch> callback) {
+        long owner = locator.ownerOf(principal);
         withSpareIdIfNeeded(
                 id,
                 callback,
                 spareId -> submit(
-                        id, (core, now) -> core.init(id, timeoutMs, expected, lockToken, spareId, now), callback));
+                        id,
+                        (core, now) -> core.init(id, timeoutMs, expected, lockToken, owner, spareId, now),
+                        callback));
     }
 
     /** See {@link TransactionCore#beginAttempt}. */
     public void beginAttempt(
-            String id, int timeoutMs, TransactSequence sequence, ResultCallback<ProducerIdAndEpoch> callback) {
+            String id,
+            int timeoutMs,
+            TransactSequence sequence,
+            String principal,
+            ResultCallback<ProducerIdAndEpoch> callback) {
+        long owner = locator.ownerOf(principal);
         withSpareIdIfNeeded(
                 id,
                 callback,
-                spareId ->
-                        submit(id, (core, now) -> core.beginAttempt(id, timeoutMs, sequence, spareId, now), callback));
+                spareId -> submit(
+                        id, (core, now) -> core.beginAttempt(id, timeoutMs, sequence, owner, spareId, now), callback));
     }
 
     /** See {@link TransactionCore#end}. Responds once the outcome is committed, before the markers are. */

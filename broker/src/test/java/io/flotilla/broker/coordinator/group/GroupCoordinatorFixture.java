@@ -18,6 +18,7 @@ import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
 import io.flotilla.broker.coordinator.runtime.ScriptedLog;
 import io.flotilla.broker.coordinator.share.core.ShareHeartbeat;
 import io.flotilla.broker.replication.partition.request.RecordingTransactionClient;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.InternalTopic;
 import java.util.List;
 import java.util.Optional;
@@ -77,7 +78,7 @@ final class GroupCoordinatorFixture {
                 0,
                 List.of(),
                 new JoinParams.Peer(member.from().connection(), "test", "10.0.0.1"));
-        send(() -> coordinator.join(join, member.stream()));
+        send(() -> coordinator.join(join, CallContext.ANONYMOUS, member.stream()));
         return member;
     }
 

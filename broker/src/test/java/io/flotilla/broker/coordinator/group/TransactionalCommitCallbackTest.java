@@ -17,6 +17,7 @@ import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.membership.clock.CapturedLog;
 import io.flotilla.broker.replication.partition.request.RecordingTransactionClient;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.InternalTopic;
 import java.util.ArrayList;
@@ -78,6 +79,7 @@ class TransactionalCommitCallbackTest {
         broker.listen(coordinator).elect(1);
         coordinator.commit(
                 new OffsetCommit("billing", "", 0, List.of()),
+                CallContext.ANONYMOUS,
                 new Enlistment("id", new ProducerIdAndEpoch(1, 0), Participants.ofGroup("billing"), false),
                 callback);
         broker.runLoop();

@@ -124,6 +124,29 @@ class KvCoordinatorServiceTest {
     }
 
     @Test
+    void aPrincipalThatTakesAllLeasesLeavesSomeForAnother() {
+        for (int lease = 0; lease < 64; lease++) {
+            grant(9_000);
+        }
+        broker.elect(1);
+
+        assertThatThrownBy(() -> grant(9_000)).hasMessageContaining("STORE_FULL");
+        assertThat(send(request().setPrincipal("User:bob").setGrant(GrantLeaseRequest.getDefaultInstance())))
+                .isCompleted();
+    }
+
+    @Test
+    void aPrincipalThatTakesAllWatchesLeavesSomeForAnother() {
+        var poll = request().setWaitMs(WAIT_MS).setPoll(PollChanges.newBuilder().setKey("/a"));
+        for (int watch = 0; watch < 128; watch++) {
+            assertThat(send(poll)).isNotDone();
+        }
+
+        assertThatThrownBy(() -> result(send(poll))).hasMessageContaining("OVERLOADED");
+        assertThat(send(poll.setPrincipal("User:bob"))).isNotDone();
+    }
+
+    @Test
     void renewalIsDeniedOnceTheOwnerMayNotWrite() {
         long empty = grant(9_000);
         long holder = grant(9_000);

@@ -16,6 +16,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.record.QuotaUsage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -34,7 +35,8 @@ class ShardLoopsTest {
             Cluster.threeBrokers(),
             Cluster.topic(InternalTopic.OFFSETS.name(), TOPIC_ID, Cluster.led(1, 0, 0), Cluster.led(1, 0, 0)));
     private final CoordinatorRuntime.Ports ports = ports(2);
-    private final GroupQuota quota = GroupQuota.of(1, 1, 1, CoordinatorRuntime::newCounter);
+    private final GroupQuota quota =
+            GroupQuota.of(1, 1, 1, CoordinatorRuntime::newCounter, CoordinatorRuntime::newUsage);
     private final GroupCoordinatorService groups =
             new GroupCoordinatorService(ports, GroupSettings.defaults(), List.of(new UniformAssignor()), quota, null);
 
@@ -108,7 +110,7 @@ class ShardLoopsTest {
     @Test
     void quotaLosesNoUpdateOfSimultaneousLoops() throws InterruptedException {
         Runnable charge = () ->
-                IntStream.range(0, 1_000_000).forEach(i -> quota.offsetBytes().add(1));
+                IntStream.range(0, 1_000_000).forEach(i -> quota.offsetBytes().add(QuotaUsage.NO_OWNER, 1));
         var other = new Thread(charge);
         other.start();
         charge.run();

@@ -21,6 +21,7 @@ import io.flotilla.broker.remote.save.LogSaver;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.store.RemoteSettings;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
@@ -52,7 +53,7 @@ class ParkedCommitsTest {
     ParkedCommitsTest() {
         broker.listen(coordinator).atFeatureLevel(FeatureRange.TRANSACTIONS).elect(1);
         producer = broker.<ProducerIdAndEpoch>call(
-                        reply -> coordinator.init(ID, 60_000, ProducerIdAndEpoch.NONE, 0, reply))
+                        reply -> coordinator.init(ID, 60_000, ProducerIdAndEpoch.NONE, 0, CallContext.ANONYMOUS, reply))
                 .result();
         var enlistment = new Enlistment(ID, producer, Participants.ofPartitions(List.of(Cluster.ORDERS_0)), false);
         broker.<Long>call(reply -> coordinator.add(enlistment, 0, reply)).result();
@@ -190,6 +191,6 @@ class ParkedCommitsTest {
                 new TransactionCoordinatorService.Dependencies(
                         new MarkerSender(markers, timers), () -> CompletableFuture.completedFuture(1L), timers),
                 new TransactionSettings(900_000, 900_000),
-                new TransactionQuota(1 << 20, CoordinatorRuntime.newCounter()));
+                new TransactionQuota(CoordinatorRuntime.newUsage(1 << 20)));
     }
 }

@@ -89,7 +89,7 @@ sealed interface GroupRecord {
                         value.getOffset().getOffset(),
                         author(value.getOffset().getMetadata()),
                         value.getOffset().getMetadata().endsWith(LATE)));
-            case TARGET, CLASSIC, PENDING, SHARE_GROUP, SHARE_HEAD, SHARE_PAGE, SHARE_EPOCH, KIND_NOT_SET ->
+            case TARGET, CLASSIC, PENDING, SHARE_GROUP, SHARE_HEAD, SHARE_PAGE, SHARE_EPOCH, OWNER, KIND_NOT_SET ->
                 Optional.empty();
         };
     }

@@ -68,6 +68,7 @@ public final class NoEarlyFormat implements Predicate {
                     "SharePage.parked",
                     "ShareProgress.purged",
                     "ShareRun.reopened" -> 15;
+            case "GroupRecordKey.owner", "TransactionalIdValue.owner", "KvChange.owner", "KvSnapshotChunk.owners" -> 16;
             default -> 0;
         };
     }

@@ -20,7 +20,7 @@ final class Admission {
         var config = StoredMember.MemberConfig.of(join, context.settings());
         return context.groups()
                 .usage()
-                .checkGroup(group)
+                .checkGroup(join.group(), group)
                 .or(() -> replace(join.group(), replaced, join.memberId(), config, context));
     }
 

@@ -60,7 +60,7 @@ final class ClassicGroups {
 
     Decision<Optional<ClassicResponse>> join(String name, ClassicJoin join, long requestId, EventTime now) {
         Group group = groups.named(name);
-        Optional<FlotillaError> error = groups.usage().checkGroup(group);
+        Optional<FlotillaError> error = groups.usage().checkGroup(name, group);
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }

@@ -80,7 +80,7 @@ final class CommittedOffsets {
         Optional<FlotillaError> error =
                 group == null || group.pending().of(partition).size() < 2
                         ? Optional.empty()
-                        : context.groups().usage().checkOffsets(GroupUsage.pendingSize(value));
+                        : context.groups().usage().checkOffsets(name, GroupUsage.pendingSize(value));
         if (error.isEmpty()) {
             builder.add(new StateChange.Pending(name, partition, transaction, value));
         }
@@ -176,7 +176,7 @@ final class CommittedOffsets {
                 growthBytes += Math.max(0, GroupUsage.offsetGrowth(group, partition, entry.metadata()));
             }
         }
-        return context.groups().usage().checkOffsets(growthBytes);
+        return context.groups().usage().checkOffsets(name, growthBytes);
     }
 
     /** All committed offsets of topics that exist, except negative ones. */

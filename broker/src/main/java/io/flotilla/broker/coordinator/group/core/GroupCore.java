@@ -79,19 +79,19 @@ public final class GroupCore {
 
     /** @param quota shared by all cores of a broker; growth beyond it is rejected with POLICY_VIOLATION */
     public GroupCore(GroupSettings settings, List<Assignor> assignors, GroupQuota quota) {
-        this(settings, assignors, quota, group -> false);
+        this(settings, assignors, new GroupAccounts(quota), group -> false);
     }
 
     /** @param isShareGroup selects the group ids that consumer groups cannot take */
     public GroupCore(
-            GroupSettings settings, List<Assignor> assignors, GroupQuota quota, Predicate<String> isShareGroup) {
+            GroupSettings settings, List<Assignor> assignors, GroupAccounts accounts, Predicate<String> isShareGroup) {
         this.isShareGroup = isShareGroup;
         if (assignors.isEmpty()) {
             throw new IllegalArgumentException("at least one assignor is required");
         }
         this.context = new GroupContext(
                 settings,
-                new Groups(quota),
+                new Groups(accounts),
                 new Sessions(),
                 GroupTopics.NONE,
                 new TopicPatterns(GroupTopics.NONE),
@@ -329,7 +329,7 @@ public final class GroupCore {
                         ? MemberValidation.validateCommit(commit, group, now.nanos())
                         : MemberValidation.validateTransactionalCommit(commit, group, now.nanos()))
                 .or(() -> checkType(commit.group(), ErrorCode.GROUP_ID_NOT_FOUND))
-                .or(() -> usage().checkGroup(group));
+                .or(() -> usage().checkGroup(commit.group(), group));
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
@@ -476,7 +476,7 @@ public final class GroupCore {
             error = Optional.of(nonEmpty(known));
         }
         error = error.or(() -> checkType(group, ErrorCode.GROUP_ID_NOT_FOUND))
-                .or(() -> usage().checkGroup(known))
+                .or(() -> usage().checkGroup(group, known))
                 .or(() -> CommittedOffsets.overQuota(group, offsets, context));
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
@@ -495,7 +495,7 @@ public final class GroupCore {
                 .or(() -> GroupRequestValidation.offsetCount(offsets.size()))
                 .or(() -> known != null && known.memberCount() > 0 ? Optional.of(nonEmpty(known)) : Optional.empty())
                 .or(() -> checkType(group, ErrorCode.GROUP_ID_NOT_FOUND))
-                .or(() -> usage().checkGroup(known))
+                .or(() -> usage().checkGroup(group, known))
                 .or(() -> CopiedOffsets.store(group, offsets, context, builder, now.wallMs()));
         return error.isPresent() ? DecisionBuilder.reject(error.get()) : builder.done();
     }

@@ -3,7 +3,9 @@ package io.flotilla.broker.coordinator.group.core;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.QuotaCounter;
+import io.flotilla.model.record.QuotaUsage;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -15,23 +17,32 @@ import java.util.function.Supplier;
 public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetBytes) {
     /** An unused quota for one thread. */
     public static GroupQuota of(long groupsMax, long memberBytesMax, long offsetBytesMax) {
-        return of(groupsMax, memberBytesMax, offsetBytesMax, QuotaCounter::singleThreaded);
+        return of(groupsMax, memberBytesMax, offsetBytesMax, QuotaCounter::singleThreaded, QuotaUsage::singleThreaded);
     }
 
     public static GroupQuota of(
-            long groupsMax, long memberBytesMax, long offsetBytesMax, Supplier<QuotaCounter> counters) {
+            long groupsMax,
+            long memberBytesMax,
+            long offsetBytesMax,
+            Supplier<QuotaCounter> counters,
+            LongFunction<QuotaUsage<Long>> usages) {
         return new GroupQuota(
-                new Resource(counters, "group.coordinator.max.groups", groupsMax, "groups", "delete unused groups"),
+                new Resource(
+                        counters,
+                        "group.coordinator.max.groups",
+                        usages.apply(groupsMax),
+                        "groups",
+                        "delete unused groups"),
                 new Resource(
                         counters,
                         "group.coordinator.members.max.bytes",
-                        memberBytesMax,
+                        usages.apply(memberBytesMax),
                         "bytes of members and assignments",
                         "stop unused consumers, subscribe to fewer topics"),
                 new Resource(
                         counters,
                         "group.coordinator.offsets.max.bytes",
-                        offsetBytesMax,
+                        usages.apply(offsetBytesMax),
                         "bytes of committed offsets",
                         "delete unused groups, commit less metadata"));
     }
@@ -43,29 +54,28 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
     /** One limit and its current usage. */
     public static final class Resource {
         private final String key;
-        private final long limit;
         private final String unit;
         private final String remedy;
-        private final QuotaCounter used;
+        private final QuotaUsage<Long> usage;
         private final QuotaCounter rejections;
         private final QuotaCounter overflows;
 
-        private Resource(Supplier<QuotaCounter> counters, String key, long limit, String unit, String remedy) {
-            this.used = counters.get();
+        private Resource(
+                Supplier<QuotaCounter> counters, String key, QuotaUsage<Long> usage, String unit, String remedy) {
+            this.usage = usage;
             this.rejections = counters.get();
             this.overflows = counters.get();
             this.key = key;
-            this.limit = limit;
             this.unit = unit;
             this.remedy = remedy;
         }
 
         public long limit() {
-            return limit;
+            return usage.limit();
         }
 
         public long used() {
-            return used.get();
+            return usage.total();
         }
 
         /** How often growth was rejected. */
@@ -79,24 +89,28 @@ public record GroupQuota(Resource groups, Resource memberBytes, Resource offsetB
         }
 
         void onLoad() {
-            if (used() > limit) {
+            if (used() > limit()) {
                 overflows.add(1);
             }
         }
 
-        public void add(long amount) {
-            used.add(amount);
+        public void add(long owner, long amount) {
+            usage.add(owner, amount);
         }
 
-        public Optional<FlotillaError> check(long growth) {
+        boolean isExceededBy(long owner) {
+            return !usage.admits(owner, 0);
+        }
+
+        Optional<FlotillaError> check(long owner, long growth) {
             long total = used() + growth;
-            if (growth <= 0 || total <= limit) {
+            if (growth <= 0 || usage.admits(owner, growth)) {
                 return Optional.empty();
             }
             rejections.add(1);
             return Optional.of(FlotillaError.notApplied(
                     ErrorCode.POLICY_VIOLATION,
-                    "the coordinator would hold " + total + " " + unit + ", over " + key + "=" + limit + "; " + remedy
+                    "the coordinator would hold " + total + " " + unit + ", over " + key + "=" + limit() + "; " + remedy
                             + " or raise the limit"));
         }
     }

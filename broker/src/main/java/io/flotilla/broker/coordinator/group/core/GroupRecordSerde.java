@@ -36,7 +36,7 @@ final class GroupRecordSerde {
         return new CoordinatorRecord(key(change).toByteArray(), value == null ? null : value.toByteArray());
     }
 
-    /** Empty for a share group's record, or a type that this version does not know. */
+    /** Empty for the record of a share group or an owner, or a type that this version does not know. */
     static Optional<StateChange> decode(CoordinatorRecord record) {
         try {
             byte[] bytes = record.value();
@@ -74,7 +74,7 @@ final class GroupRecordSerde {
                         key.getClassic().getGroup(),
                         value == null ? null : GenerationSerde.decode(value.getClassic())));
             case PENDING -> Optional.of(pending(key.getPending(), value));
-            case SHARE_GROUP, SHARE_HEAD, SHARE_PAGE, SHARE_EPOCH, KIND_NOT_SET -> Optional.empty();
+            case SHARE_GROUP, SHARE_HEAD, SHARE_PAGE, SHARE_EPOCH, OWNER, KIND_NOT_SET -> Optional.empty();
         };
     }
 

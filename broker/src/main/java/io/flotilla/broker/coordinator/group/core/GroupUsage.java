@@ -34,6 +34,7 @@ final class GroupUsage {
 
     private static final int TOPIC_NAME_OVERHEAD_BYTES = 88;
 
+    private final GroupAccounts accounts;
     private final GroupQuota quota;
 
     /** Subscribed partitions by group. Kept while the group has members, so a rebalance needs no new quota. */
@@ -42,9 +43,6 @@ final class GroupUsage {
     private final Map<String, Allowance> allowances = new TreeMap<>();
 
     private final Map<String, ClassicUse> classic = new TreeMap<>();
-    private long groups;
-    private long memberBytes;
-    private long offsetBytes;
 
     /** The heap bytes used by a classic group, and by its average member. */
     private record ClassicUse(long bytes, long memberBytes) {
@@ -95,17 +93,18 @@ final class GroupUsage {
         }
     }
 
-    GroupUsage(GroupQuota quota) {
-        this.quota = quota;
+    GroupUsage(GroupAccounts accounts) {
+        this.accounts = accounts;
+        this.quota = accounts.quota();
     }
 
     /** Checks that a group exists or may be created. */
-    Optional<FlotillaError> checkGroup(@Nullable Group group) {
-        return quota.groups().check(group == null ? 1 : 0);
+    Optional<FlotillaError> checkGroup(String name, @Nullable Group group) {
+        return accounts.check(quota.groups(), name, group == null ? 1 : 0);
     }
 
-    Optional<FlotillaError> checkOffsets(long growthBytes) {
-        return quota.offsetBytes().check(growthBytes);
+    Optional<FlotillaError> checkOffsets(String group, long growthBytes) {
+        return accounts.check(quota.offsetBytes(), group, growthBytes);
     }
 
     /** Checks a join or a new subscription, and reserves the subscribed partitions if it fits. */
@@ -121,7 +120,10 @@ final class GroupUsage {
     void chargeClassic(Group group, ClassicGroup now) {
         allowances.computeIfAbsent(group.name(), name -> new Allowance(group)).update();
         long bytes = ClassicUse.COPIES * now.sizeBytes();
-        add(0, bytes - classicUse(group.name()).bytes(), 0);
+        accounts.add(
+                quota.memberBytes(),
+                group.name(),
+                bytes - classicUse(group.name()).bytes());
         if (bytes == 0) {
             classic.remove(group.name());
         } else {
@@ -143,7 +145,7 @@ final class GroupUsage {
         Allowance allowance = allowances.get(group);
         Optional<FlotillaError> error = allowance != null && allowance.covers(growthBytes)
                 ? Optional.empty()
-                : quota.memberBytes().check(growthBytes);
+                : accounts.check(quota.memberBytes(), group, growthBytes);
         if (error.isEmpty()) {
             reserve(group, partitions);
         }
@@ -163,7 +165,7 @@ final class GroupUsage {
 
     /** Sets the group's reservation regardless of the limit. */
     void reserve(String group, int partitions) {
-        add(0, reservationGrowth(group, partitions), 0);
+        accounts.add(quota.memberBytes(), group, reservationGrowth(group, partitions));
         if (partitions == 0) {
             reserved.remove(group);
         } else {
@@ -182,40 +184,39 @@ final class GroupUsage {
                     .computeIfAbsent(group.name(), name -> new Allowance(group))
                     .update();
             String id = member.memberId();
-            add(0, bytes(group.name(), id, member.value()) - bytes(group.name(), id, group.member(id)), 0);
+            accounts.add(
+                    quota.memberBytes(),
+                    group.name(),
+                    bytes(group.name(), id, member.value()) - bytes(group.name(), id, group.member(id)));
         } else if (change instanceof StateChange.Classic tombstone && tombstone.value() == null) {
-            add(0, -classicUse(group.name()).bytes(), 0); // only pending member ids can still be charged
+            // Only pending member ids can still be charged.
+            accounts.add(
+                    quota.memberBytes(), group.name(), -classicUse(group.name()).bytes());
             classic.remove(group.name());
         } else if (change instanceof StateChange.Offset offset) {
             StoredOffset value = offset.value();
-            add(0, 0, offsetGrowth(group, offset.partition(), value == null ? null : value.metadata()));
+            accounts.add(
+                    quota.offsetBytes(),
+                    group.name(),
+                    offsetGrowth(group, offset.partition(), value == null ? null : value.metadata()));
         } else if (change instanceof StateChange.Pending pending) {
-            add(
-                    0,
-                    0,
+            accounts.add(
+                    quota.offsetBytes(),
+                    group.name(),
                     pendingSize(pending.value())
                             - pendingSize(
                                     group.pending().of(pending.partition()).get(pending.transaction())));
         }
     }
 
-    void setGroupCount(int count) {
-        add(count - groups, 0, 0);
+    void count(String group, int delta) {
+        accounts.add(quota.groups(), group, delta);
     }
 
     /** Releases all of this partition's usage from the quota. */
     void release() {
-        add(-groups, -memberBytes, -offsetBytes);
+        accounts.release();
         reserved.clear();
-    }
-
-    private void add(long groupsDelta, long memberBytesDelta, long offsetBytesDelta) {
-        groups += groupsDelta;
-        memberBytes += memberBytesDelta;
-        offsetBytes += offsetBytesDelta;
-        quota.groups().add(groupsDelta);
-        quota.memberBytes().add(memberBytesDelta);
-        quota.offsetBytes().add(offsetBytesDelta);
     }
 
     /** Bytes added by storing an offset with this metadata; null metadata deletes the offset. */

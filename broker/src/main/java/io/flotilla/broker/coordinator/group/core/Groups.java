@@ -19,8 +19,8 @@ final class Groups {
 
     private final GroupUsage usage;
 
-    Groups(GroupQuota quota) {
-        this.usage = new GroupUsage(quota);
+    Groups(GroupAccounts accounts) {
+        this.usage = new GroupUsage(accounts);
     }
 
     GroupUsage usage() {
@@ -47,6 +47,7 @@ final class Groups {
     }
 
     void apply(StateChange change) {
+        int before = byName.size();
         Group group = byName.computeIfAbsent(change.group(), Group::new);
         usage.charge(group, change);
         group.apply(change);
@@ -59,7 +60,7 @@ final class Groups {
             byName.remove(change.group());
             usage.onDelete(change.group());
         }
-        usage.setGroupCount(byName.size());
+        usage.count(change.group(), byName.size() - before);
     }
 
     /** The changes that recreate the state. Equal states give equal lists. */

@@ -54,7 +54,10 @@ final class NewPartitionOffsets {
                 PartitionId partition = new PartitionId(topic, number);
                 long bytes = GroupUsage.offsetGrowth(group, partition, start.metadata());
                 if (!group.offsets().containsKey(partition)
-                        && context.groups().usage().checkOffsets(bytes).isEmpty()) {
+                        && context.groups()
+                                .usage()
+                                .checkOffsets(group.name(), bytes)
+                                .isEmpty()) {
                     builder.add(new StateChange.Offset(group.name(), partition, start));
                 }
             }

@@ -152,7 +152,7 @@ final class ChangeBuilder {
         addedBytes += Keys.heapBytes(entry) - Keys.heapBytes(before);
         addedByLease.merge(before == null ? 0 : before.getLease(), -1, Integer::sum);
         addedByLease.merge(entry.getLease(), 1, Integer::sum);
-        change.addEvents(KeyEvent.newBuilder().setEntry(entry));
+        change.addEvents(KeyEvent.newBuilder().setEntry(entry)).setOwner(caller.owner());
     }
 
     /** Checks that the change does not grow the store or a lease beyond its limit. */
@@ -160,7 +160,9 @@ final class ChangeBuilder {
         long reserveBytes = mayUseReserve ? bytesMax / LOCK_RESERVE_DIVISOR : 0;
         // Other keys can be above a limit that was lowered. They do not count against the reserve.
         long excessBytes = Math.min(state.keys.heapBytes() - bytesMax, state.keys.lockHeapBytes());
-        if (addedBytes > 0 && excessBytes + addedBytes > reserveBytes) {
+        if (addedBytes > 0
+                && excessBytes + addedBytes > reserveBytes
+                && !state.keys.usage.admits(caller.owner(), addedBytes)) {
             throw KvLimits.error(
                     ErrorCode.STORE_FULL,
                     "the store has " + state.keys.heapBytes() + " bytes, and " + addedBytes

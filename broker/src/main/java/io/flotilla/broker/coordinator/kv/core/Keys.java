@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.kv.core;
 
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.v1.KeyEvent;
 import io.flotilla.proto.v1.KeyValue;
 import java.util.Collections;
@@ -25,10 +26,17 @@ public final class Keys {
     /** By lock name: the tokens by lease, and in order. */
     private final Map<String, LockQueue> locks = new TreeMap<>();
 
-    private long bytes;
+    /** The last writer of each key, unless it has no owner. */
+    private final Map<String, Long> owners = new TreeMap<>();
+
+    final QuotaUsage<Long> usage;
     private long lockBytes;
 
     private record LockQueue(NavigableMap<Long, Long> tokenByLease, NavigableSet<Long> tokens) {}
+
+    Keys(long bytesMax) {
+        this.usage = QuotaUsage.singleThreaded(bytesMax);
+    }
 
     /** Appends a revision, so that later revisions sort later. */
     static String sequential(String prefix, long revision) {
@@ -64,7 +72,11 @@ public final class Keys {
     }
 
     long heapBytes() {
-        return bytes;
+        return usage.total();
+    }
+
+    long ownerOf(String key) {
+        return owners.getOrDefault(key, QuotaUsage.NO_OWNER);
     }
 
     long lockHeapBytes() {
@@ -73,20 +85,23 @@ public final class Keys {
 
     /** Returns the entry that the event has replaced. */
     @Nullable
-    KeyValue apply(KeyEvent event) {
+    KeyValue apply(KeyEvent event, long owner) {
         KeyValue entry = event.getEntry();
         KeyValue previous = event.getDeleted() ? byName.remove(entry.getKey()) : byName.put(entry.getKey(), entry);
         if (previous != null) {
             unindex(previous);
         }
         if (!event.getDeleted()) {
-            index(entry);
+            index(entry, owner);
         }
         return previous;
     }
 
-    private void index(KeyValue entry) {
-        bytes += heapBytes(entry);
+    private void index(KeyValue entry, long owner) {
+        usage.add(owner, heapBytes(entry));
+        if (owner != QuotaUsage.NO_OWNER) {
+            owners.put(entry.getKey(), owner);
+        }
         if (entry.getLease() != 0) {
             byLease.computeIfAbsent(entry.getLease(), lease -> new TreeSet<>()).add(entry.getKey());
         }
@@ -101,7 +116,8 @@ public final class Keys {
     }
 
     private void unindex(KeyValue entry) {
-        bytes -= heapBytes(entry);
+        usage.add(ownerOf(entry.getKey()), -heapBytes(entry));
+        owners.remove(entry.getKey());
         byLease.computeIfPresent(
                 entry.getLease(), (lease, keys) -> keys.remove(entry.getKey()) && keys.isEmpty() ? null : keys);
         if (entry.getLock()) {

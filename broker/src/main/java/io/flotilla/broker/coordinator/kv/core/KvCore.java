@@ -5,6 +5,7 @@ import com.google.protobuf.Message;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvChange;
 import io.flotilla.proto.internal.v1.KvRecord;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 public final class KvCore {
     private static final byte[] NO_KEY = new byte[0];
     private static final int EPOCH_SHIFT = 32;
-    private static final KvCaller EXPIRY = new KvCaller("", true, key -> true, key -> true);
+    private static final KvCaller EXPIRY = new KvCaller("", QuotaUsage.NO_OWNER, true, key -> true, key -> true);
 
     private final KvSettings settings;
     private final Listener listener;
@@ -67,7 +68,7 @@ public final class KvCore {
         this.settings = settings;
         this.listener = listener;
         this.storesDigests = storesDigests;
-        this.state = new KvState(settings.historyBytesMax());
+        this.state = new KvState(settings);
         this.snapshots = new KvSnapshots(state, settings.historyBytesMax());
     }
 
@@ -175,7 +176,7 @@ public final class KvCore {
     // ---- leases --------------------------------------------------------------------------------------------------
 
     private GrantLeaseResponse.Builder grant(GrantLeaseRequest request, KvCaller caller, long nowNanos) {
-        if (state.leases.byId.size() >= settings.leasesMax()) {
+        if (!state.leases.usage.admits(caller.principal(), 1)) {
             throw KvLimits.error(
                     ErrorCode.STORE_FULL,
                     "the store has reached its limit of " + settings.leasesMax()

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.kv.core;
 
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.KvRecord;
 import io.flotilla.proto.internal.v1.KvSnapshotChunk;
 import io.flotilla.proto.internal.v1.StoredLease;
@@ -83,9 +84,12 @@ final class KvSnapshots {
         var entries = state.keys.byName.tailMap(key, false).values().iterator();
         while (bytesLeft > 0 && entries.hasNext()) {
             KeyValue entry = entries.next();
-            chunk.addEntries(entry);
+            chunk.addEntries(entry).addOwners(state.keys.ownerOf(entry.getKey()));
             key = entry.getKey();
             bytesLeft -= Keys.heapBytes(entry);
+        }
+        if (chunk.getOwnersList().stream().allMatch(owner -> owner == QuotaUsage.NO_OWNER)) {
+            chunk.clearOwners();
         }
         chunk.setLast(!leases.hasNext() && !entries.hasNext());
         lastKey = chunk.getLast() ? null : key;

@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.kv.core;
 
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.KvChange;
 import io.flotilla.proto.internal.v1.KvSnapshotChunk;
 import io.flotilla.proto.v1.KeyEvent;
@@ -16,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Everything that the log determines. Only records change it, whether they are replayed or new. */
 final class KvState {
-    final Keys keys = new Keys();
-    final Leases leases = new Leases();
+    final Keys keys;
+    final Leases leases;
     final KvHistory history;
 
     private long revision;
@@ -28,8 +29,10 @@ final class KvState {
 
     private boolean snapshotStarted;
 
-    KvState(long historyBytesMax) {
-        this.history = new KvHistory(historyBytesMax);
+    KvState(KvSettings settings) {
+        this.keys = new Keys(settings.bytesMax());
+        this.leases = new Leases(settings.leasesMax());
+        this.history = new KvHistory(settings.historyBytesMax());
     }
 
     long revision() {
@@ -45,9 +48,10 @@ final class KvState {
         startAt(change.getPreviousRevision());
         revision = change.getRevision();
         List<Optional<KeyValue>> replaced = new ArrayList<>(change.getEventsCount());
-        change.getEventsList().forEach(event -> replaced.add(Optional.ofNullable(keys.apply(event))));
+        change.getEventsList()
+                .forEach(event -> replaced.add(Optional.ofNullable(keys.apply(event, change.getOwner()))));
         if (change.hasGranted()) {
-            leases.byId.put(change.getGranted().getId(), change.getGranted());
+            leases.add(change.getGranted());
         }
         leases.remove(change.getEndedLease());
         history.add(change, replaced);
@@ -55,10 +59,12 @@ final class KvState {
 
     void apply(KvSnapshotChunk chunk) {
         startAt(chunk.getRevision());
-        chunk.getEntriesList()
-                .forEach(entry ->
-                        keys.apply(KeyEvent.newBuilder().setEntry(entry).build()));
-        chunk.getLeasesList().forEach(lease -> leases.byId.put(lease.getId(), lease));
+        for (int i = 0; i < chunk.getEntriesCount(); i++) {
+            keys.apply(
+                    KeyEvent.newBuilder().setEntry(chunk.getEntries(i)).build(),
+                    i < chunk.getOwnersCount() ? chunk.getOwners(i) : QuotaUsage.NO_OWNER);
+        }
+        chunk.getLeasesList().forEach(leases::add);
         snapshotStarted |= chunk.getFirst();
         if (chunk.getLast() && snapshotStarted) {
             completeSince = Math.min(completeSince, revision);

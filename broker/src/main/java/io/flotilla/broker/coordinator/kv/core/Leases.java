@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.kv.core;
 
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.StoredLease;
 import java.util.Comparator;
 import java.util.Map;
@@ -14,11 +15,24 @@ import java.util.concurrent.TimeUnit;
 final class Leases {
     final NavigableMap<Long, StoredLease> byId = new TreeMap<>();
 
+    /** By principal. */
+    final QuotaUsage<String> usage;
+
     private final Map<Long, Deadline> deadlines = new TreeMap<>();
     private final NavigableSet<Deadline> byDeadline =
             new TreeSet<>(Comparator.comparingLong(Deadline::nanos).thenComparingLong(Deadline::lease));
 
     private record Deadline(long nanos, long lease) {}
+
+    Leases(long countMax) {
+        this.usage = QuotaUsage.singleThreaded(countMax);
+    }
+
+    void add(StoredLease lease) {
+        if (byId.put(lease.getId(), lease) == null) {
+            usage.add(lease.getPrincipal(), 1);
+        }
+    }
 
     /** Throws a FlotillaException unless the lease exists and the caller may use it. */
     StoredLease require(long id, KvCaller caller) {
@@ -43,7 +57,10 @@ final class Leases {
     }
 
     void remove(long id) {
-        byId.remove(id);
+        StoredLease lease = byId.remove(id);
+        if (lease != null) {
+            usage.add(lease.getPrincipal(), -1);
+        }
         cancel(id);
     }
 

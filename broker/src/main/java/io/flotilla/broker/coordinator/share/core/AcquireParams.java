@@ -10,5 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param bytesMax an estimate, before compression; the first record may exceed it
  * @param lockMs 0 means the group's lock duration
  * @param wholeBatches whether to exceed both limits up to the end of a batch
+ * @param principal which a new group counts against; empty for none
  */
-public record AcquireParams(@Nullable String member, int recordsMax, int bytesMax, int lockMs, boolean wholeBatches) {}
+public record AcquireParams(
+        @Nullable String member, int recordsMax, int bytesMax, int lockMs, boolean wholeBatches, String principal) {
+    public AcquireParams(@Nullable String member, int recordsMax, int bytesMax, int lockMs, boolean wholeBatches) {
+        this(member, recordsMax, bytesMax, lockMs, wholeBatches, "");
+    }
+}

@@ -1,7 +1,7 @@
 package io.flotilla.broker.coordinator.share.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.broker.coordinator.group.core.GroupAccounts;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
@@ -31,7 +31,7 @@ final class ShareGroupStore {
     private static final int PAGE_BYTES = 96;
     private static final int POSITION_BYTES = 128;
 
-    private final GroupQuota quota;
+    private final GroupAccounts accounts;
 
     /** Has an entry while a group has any record. */
     final NavigableMap<String, NavigableMap<PartitionId, StoredSharePartition>> groups = new TreeMap<>();
@@ -41,11 +41,9 @@ final class ShareGroupStore {
 
     private List<CoordinatorRecord> written = new ArrayList<>();
     private long lastEpoch;
-    private long chargedBytes;
-    private int chargedGroups;
 
-    ShareGroupStore(GroupQuota quota) {
-        this.quota = quota;
+    ShareGroupStore(GroupAccounts accounts) {
+        this.accounts = accounts;
     }
 
     /**
@@ -71,6 +69,7 @@ final class ShareGroupStore {
     }
 
     private void apply(GroupRecordKey key, byte @Nullable [] value) {
+        int before = groups.size();
         if (key.hasShareGroup()) {
             setValue(
                     key.getShareGroup().getGroup(),
@@ -87,7 +86,7 @@ final class ShareGroupStore {
             groups.putIfAbsent(key.getShareGroup().getGroup(), new TreeMap<>());
         } else if (key.hasShareHead()) {
             update(key.getShareHead(), value != null, partition -> {
-                charge((value == null ? 0 : HEAD_BYTES) - (partition.head == null ? 0 : HEAD_BYTES));
+                charge(groupOf(key), (value == null ? 0 : HEAD_BYTES) - (partition.head == null ? 0 : HEAD_BYTES));
                 partition.head = value == null ? null : parse(value).getShareHead();
             });
         } else if (key.hasSharePage()) {
@@ -95,18 +94,23 @@ final class ShareGroupStore {
             update(
                     key.getSharePage().getPartition(),
                     value != null,
-                    partition -> charge(pageBytes(value)
-                            - pageBytes(
-                                    value == null
-                                            ? partition.pages.remove(number)
-                                            : partition.pages.put(number, value))));
+                    partition -> charge(
+                            groupOf(key),
+                            pageBytes(value)
+                                    - pageBytes(
+                                            value == null
+                                                    ? partition.pages.remove(number)
+                                                    : partition.pages.put(number, value))));
         }
-        quota.groups().add(groups.size() - chargedGroups);
-        chargedGroups = groups.size();
+        if (groups.size() != before) {
+            accounts.add(accounts.quota().groups(), groupOf(key), groups.size() - before);
+        }
     }
 
     private void setValue(String group, ShareGroupValue value) {
-        charge((long) POSITION_BYTES * (value.getRedrivenCount() - value(group).getRedrivenCount()));
+        charge(
+                group,
+                (long) POSITION_BYTES * (value.getRedrivenCount() - value(group).getRedrivenCount()));
         values.compute(group, (name, old) -> value.getRedrivenCount() == 0 ? null : value);
     }
 
@@ -131,9 +135,16 @@ final class ShareGroupStore {
         return value == null ? 0 : (long) PAGE_BYTES + value.length;
     }
 
-    private void charge(long bytes) {
-        chargedBytes += bytes;
-        quota.offsetBytes().add(bytes);
+    private void charge(String group, long bytes) {
+        accounts.add(accounts.quota().offsetBytes(), group, bytes);
+    }
+
+    private static String groupOf(GroupRecordKey key) {
+        return switch (key.getKindCase()) {
+            case SHARE_HEAD -> key.getShareHead().getGroup();
+            case SHARE_PAGE -> key.getSharePage().getPartition().getGroup();
+            default -> key.getShareGroup().getGroup();
+        };
     }
 
     @Nullable
@@ -200,11 +211,5 @@ final class ShareGroupStore {
         List<CoordinatorRecord> records = written;
         written = new ArrayList<>();
         return records;
-    }
-
-    void release() {
-        charge(-chargedBytes);
-        quota.groups().add(-chargedGroups);
-        chargedGroups = 0;
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.share.core;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.group.core.GroupAccounts;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
 import io.flotilla.model.error.ErrorCode;
@@ -50,6 +51,7 @@ public final class ShareGroups {
 
     private final ShareGroupStore store;
     private final ShareMembers members;
+    private final GroupAccounts accounts;
     private final GroupQuota quota;
     private final Predicate<String> isConsumerGroup;
     private MetadataImage image = MetadataImage.EMPTY;
@@ -62,9 +64,14 @@ public final class ShareGroups {
 
     /** @param quota shared with the consumer groups; share partitions count as offsets */
     public ShareGroups(GroupQuota quota, Predicate<String> isConsumerGroup) {
-        this.store = new ShareGroupStore(quota);
-        this.members = new ShareMembers(quota);
-        this.quota = quota;
+        this(new GroupAccounts(quota), isConsumerGroup);
+    }
+
+    public ShareGroups(GroupAccounts accounts, Predicate<String> isConsumerGroup) {
+        this.store = new ShareGroupStore(accounts);
+        this.members = new ShareMembers(accounts);
+        this.accounts = accounts;
+        this.quota = accounts.quota();
         this.isConsumerGroup = isConsumerGroup;
     }
 
@@ -248,7 +255,7 @@ public final class ShareGroups {
             }
         }
         return accept(WrittenShareState.newBuilder()
-                .setFull(quota.offsetBytes().used() > quota.offsetBytes().limit())
+                .setFull(accounts.exceeds(quota.offsetBytes(), group))
                 .build());
     }
 
@@ -269,8 +276,8 @@ public final class ShareGroups {
                         .findFirst()
                         .map(id -> FlotillaError.notApplied(
                                 ErrorCode.UNKNOWN_TOPIC_ID, "the group's coordinator does not know partition " + id)))
-                .or(() -> quota.groups().check(contains(group) ? 0 : 1))
-                .or(() -> quota.offsetBytes().check(added * ShareGroupStore.HEAD_BYTES));
+                .or(() -> accounts.check(quota.groups(), group, contains(group) ? 0 : 1))
+                .or(() -> accounts.check(quota.offsetBytes(), group, added * ShareGroupStore.HEAD_BYTES));
     }
 
     /**
@@ -458,8 +465,7 @@ public final class ShareGroups {
 
     /** Releases this instance's share of the quota. It must not be used afterwards. */
     public void release() {
-        store.release();
-        members.expire(Long.MAX_VALUE);
+        accounts.release();
     }
 
     public static PartitionId partitionId(SharePartitionId message) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.share.core;
 
+import io.flotilla.broker.coordinator.group.core.GroupAccounts;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -33,6 +34,7 @@ public final class ShareMembers {
     private static final FlotillaError RESEND = FlotillaError.notApplied(
             ErrorCode.COORDINATOR_NOT_AVAILABLE, "the new coordinator needs the member's subscription");
 
+    private final GroupAccounts accounts;
     private final GroupQuota.Resource quota;
     private final Map<String, Group> groups = new TreeMap<>();
     private final NavigableSet<ShareMember> byDeadline =
@@ -52,8 +54,9 @@ public final class ShareMembers {
 
     public record Description(int epoch, List<ShareMember> members) {}
 
-    ShareMembers(GroupQuota quota) {
-        this.quota = quota.memberBytes();
+    ShareMembers(GroupAccounts accounts) {
+        this.accounts = accounts;
+        this.quota = accounts.quota().memberBytes();
     }
 
     void inherit(Collection<String> storedGroups) {
@@ -93,11 +96,11 @@ public final class ShareMembers {
         ShareMember next = next(
                 name, group.epoch, old, heartbeat, topics, nowNanos + TimeUnit.MILLISECONDS.toNanos(sessionTimeoutMs));
         long growth = next.heapBytes() - (old == null ? 0 : old.heapBytes());
-        error = quota.check(growth);
+        error = accounts.check(quota, name, growth);
         if (error.isPresent()) {
             return new ShareDecision<>(List.of(), null, error.get());
         }
-        quota.add(growth);
+        accounts.add(quota, name, growth);
         groups.put(name, group);
         group.epoch = Math.max(group.epoch, next.epoch());
         group.members.put(next.id(), next);
@@ -169,7 +172,7 @@ public final class ShareMembers {
     private void remove(ShareMember member) {
         Objects.requireNonNull(groups.get(member.group())).members.remove(member.id());
         byDeadline.remove(member);
-        quota.add(-member.heapBytes());
+        accounts.add(quota, member.group(), -member.heapBytes());
     }
 
     /** When to call {@link #expire} next; Long.MAX_VALUE for never. */

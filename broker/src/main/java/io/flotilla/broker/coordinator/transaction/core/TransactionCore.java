@@ -4,6 +4,7 @@ import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -107,12 +109,21 @@ public final class TransactionCore {
      */
     public TransactionDecision<ProducerIdAndEpoch> init(
             String id, int timeoutMs, ProducerIdAndEpoch expected, long spareId, EventTime now) {
-        return init(id, timeoutMs, expected, 0, spareId, now);
+        return init(id, timeoutMs, expected, 0, QuotaUsage.NO_OWNER, spareId, now);
     }
 
-    /** @param lockToken the caller's fencing token, or 0 if it is not tied to a lock */
+    /**
+     * @param lockToken the caller's fencing token, or 0 if it is not tied to a lock
+     * @param owner which the id counts against, unless it already has one
+     */
     public TransactionDecision<ProducerIdAndEpoch> init(
-            String id, int timeoutMs, ProducerIdAndEpoch expected, long lockToken, long spareId, EventTime now) {
+            String id,
+            int timeoutMs,
+            ProducerIdAndEpoch expected,
+            long lockToken,
+            long owner,
+            long spareId,
+            EventTime now) {
         Optional<FlotillaError> invalid =
                 TransactionErrors.checkInit(id, timeoutMs, settings).or(() -> raiseLockToken(id, lockToken));
         TransactionalIdState state = ids.get(id);
@@ -121,7 +132,7 @@ public final class TransactionCore {
         } else if (spareId == NO_ID && needsProducerId(id)) {
             return ids.reject(TransactionErrors.noProducerId());
         } else if (state == null) {
-            return create(id, timeoutMs, spareId, lockToken, now)
+            return create(id, timeoutMs, spareId, lockToken, owner, now)
                     .<TransactionDecision<ProducerIdAndEpoch>>map(ids::reject)
                     .orElseGet(() -> ids.accept(new ProducerIdAndEpoch(spareId, 0)));
         }
@@ -132,11 +143,11 @@ public final class TransactionCore {
             abortIfPossible(state, now);
             return ids.reject(TransactionErrors.concurrent(id));
         }
-        TransactionalIdState next = state;
+        TransactionalIdState next = state.owner() == QuotaUsage.NO_OWNER ? state.withOwner(owner) : state;
         if (bumps
                 || state.producer().epoch() > ProducerIdAndEpoch.EPOCH_MAX
                 || isOfLaterGeneration(spareId, state.producer())) {
-            next = state.withProducer(nextEpoch(state.producer(), spareId), expected);
+            next = next.withProducer(nextEpoch(state.producer(), spareId), expected);
         }
         if (next.isEpochFresh()) {
             next = next.withTransactions(next.nextNumber(), null, null);
@@ -150,12 +161,12 @@ public final class TransactionCore {
      * has already committed. Aborts an earlier attempt as {@link #init} does.
      */
     public TransactionDecision<ProducerIdAndEpoch> beginAttempt(
-            String id, int timeoutMs, TransactSequence sequence, long spareId, EventTime now) {
+            String id, int timeoutMs, TransactSequence sequence, long owner, long spareId, EventTime now) {
         long token = sequence.getLockToken();
         TransactionalIdState state = ids.get(id);
         if (state == null
                 || TransactionErrors.checkInit(id, timeoutMs, settings).isPresent()) {
-            return init(id, timeoutMs, ProducerIdAndEpoch.NONE, token, spareId, now);
+            return init(id, timeoutMs, ProducerIdAndEpoch.NONE, token, owner, spareId, now);
         }
         TransactSequence committed = state.sequence();
         if (committed != null
@@ -168,7 +179,7 @@ public final class TransactionCore {
         if (timeoutMs == state.timeoutMs() && (token == 0 || token == state.lockToken()) && unusedEpochs.remove(id)) {
             return ids.accept(state.producer());
         }
-        return init(id, timeoutMs, ProducerIdAndEpoch.NONE, token, spareId, now);
+        return init(id, timeoutMs, ProducerIdAndEpoch.NONE, token, owner, spareId, now);
     }
 
     /**
@@ -187,16 +198,16 @@ public final class TransactionCore {
         return Optional.empty();
     }
 
-    private Optional<FlotillaError> create(String id, int timeoutMs, long producerId, long lockToken, EventTime now) {
-        while (!quota.admitsId(id)) {
-            if (!expire(ids.superseded(now.expiryMs()))
-                    && !expire(ids.idleSince(now.expiryMs() - TransactionSettings.EARLY_EXPIRATION_MS))) {
+    private Optional<FlotillaError> create(
+            String id, int timeoutMs, long producerId, long lockToken, long owner, EventTime now) {
+        while (!quota.admitsId(owner, id)) {
+            if (!expireEarly(other -> other == owner || quota.isExceededBy(other), now)) {
                 return Optional.of(quota.exceeded());
             }
         }
         var producer = new ProducerIdAndEpoch(producerId, 0);
         write(new TransactionalIdState(
-                id, producer, ProducerIdAndEpoch.NONE, timeoutMs, now.wallMs(), 1, null, null, null, lockToken));
+                id, producer, ProducerIdAndEpoch.NONE, timeoutMs, now.wallMs(), 1, null, null, null, lockToken, owner));
         return Optional.empty();
     }
 
@@ -264,7 +275,7 @@ public final class TransactionCore {
         if (all.size() > TransactionSettings.PARTICIPANTS_MAX || all.groups().size() > TransactionSettings.GROUPS_MAX) {
             return Optional.of(TransactionErrors.tooManyParticipants(state.id(), all));
         }
-        return quota.admitsParticipants(more) ? Optional.empty() : Optional.of(quota.exceeded());
+        return quota.admitsParticipants(state.owner(), more) ? Optional.empty() : Optional.of(quota.exceeded());
     }
 
     private void add(TransactionalIdState state, Participants more, long revision, EventTime now) {
@@ -453,14 +464,18 @@ public final class TransactionCore {
             ids.write(id, ids.get(id));
         }
         while (now.nanos() >= expirationCheckNanos && !ids.isDecisionFull()) {
-            long idleMs = quota.usedBytes() > quota.limitBytes()
-                    ? Math.min(settings.idExpirationMs(), TransactionSettings.EARLY_EXPIRATION_MS)
-                    : settings.idExpirationMs();
-            if (!expire(ids.superseded(now.expiryMs())) && !expire(ids.idleSince(now.expiryMs() - idleMs))) {
+            if (!expire(ids.idleSince(now.expiryMs() - settings.idExpirationMs(), owner -> true))
+                    && !expireEarly(quota::isExceededBy, now)) {
                 expirationCheckNanos = now.nanos() + EXPIRATION_CHECK_NANOS;
             }
         }
         return ids.accept(ids.size());
+    }
+
+    /** Deletes a superseded id, or else a long idle one of the selected owners. Returns whether there was one. */
+    private boolean expireEarly(LongPredicate owners, EventTime now) {
+        return expire(ids.superseded(now.expiryMs()))
+                || expire(ids.idleSince(now.expiryMs() - TransactionSettings.EARLY_EXPIRATION_MS, owners));
     }
 
     /** Deletes the id, and returns whether there was one. */

@@ -2,12 +2,12 @@ package io.flotilla.broker.coordinator.transaction.core;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.QuotaCounter;
+import io.flotilla.model.record.QuotaUsage;
 
 /**
  * Bounds the heap of the transactional ids that one broker coordinates. New ids are rejected at the limit. Existing ids
  * may add participants up to twice the limit, so that abandoned ids do not stop running producers. Thread-safe if its
- * counter is. A check reserves nothing, so simultaneous requests can exceed the limit by one request per loop.
+ * usage is. A check reserves nothing, so simultaneous requests can exceed the limit by one request per loop.
  */
 public final class TransactionQuota {
     /** An id's state with its index entries, without its characters and participants; rounded up. */
@@ -19,12 +19,12 @@ public final class TransactionQuota {
     private static final long SUPERSEDED_RETENTION_MS_MIN = 60_000;
 
     private final long limitBytes;
-    private final QuotaCounter usedBytes;
+    private final QuotaUsage<Long> usage;
 
-    /** @param limitBytes transaction.coordinator.max.bytes */
-    public TransactionQuota(long limitBytes, QuotaCounter usedBytes) {
-        this.usedBytes = usedBytes;
-        this.limitBytes = limitBytes;
+    /** @param usage limited to transaction.coordinator.max.bytes */
+    public TransactionQuota(QuotaUsage<Long> usage) {
+        this.usage = usage;
+        this.limitBytes = usage.limit();
     }
 
     public long limitBytes() {
@@ -32,19 +32,23 @@ public final class TransactionQuota {
     }
 
     public long usedBytes() {
-        return usedBytes.get();
+        return usage.total();
     }
 
-    void add(long bytes) {
-        usedBytes.add(bytes);
+    void add(long owner, long bytes) {
+        usage.add(owner, bytes);
     }
 
-    boolean admitsId(String id) {
-        return usedBytes() + bytes(id) <= limitBytes;
+    boolean isExceededBy(long owner) {
+        return !usage.admits(owner, 0);
     }
 
-    boolean admitsParticipants(Participants more) {
-        return usedBytes() + bytes(more) <= 2 * limitBytes;
+    boolean admitsId(long owner, String id) {
+        return usage.admits(owner, bytes(id));
+    }
+
+    boolean admitsParticipants(long owner, Participants more) {
+        return usedBytes() + bytes(more) <= 2 * limitBytes || usage.admits(owner, bytes(more));
     }
 
     /**

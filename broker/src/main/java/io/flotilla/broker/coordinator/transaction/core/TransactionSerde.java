@@ -36,7 +36,8 @@ public final class TransactionSerde {
                 .setTimeoutMs(state.timeoutMs())
                 .setUpdateTimeMs(state.updatedMs())
                 .setNextNumber(state.nextNumber())
-                .setLockToken(state.lockToken());
+                .setLockToken(state.lockToken())
+                .setOwner(state.owner());
         if (state.ongoing() != null) {
             value.setOngoing(message(state.ongoing()));
         }
@@ -67,7 +68,8 @@ public final class TransactionSerde {
                 value.hasOngoing() ? transaction(value.getOngoing()) : null,
                 value.hasEnded() ? ended(value.getEnded()) : null,
                 value.hasSequence() ? value.getSequence() : null,
-                value.getLockToken());
+                value.getLockToken(),
+                value.getOwner());
     }
 
     public static StoredProducer message(ProducerIdAndEpoch producer) {

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *     no more markers
  * @param sequence the last Transact request that committed
  * @param lockToken the highest fencing token that has initialized the id; 0 for none
+ * @param owner which the id counts against in the quota
  */
 public record TransactionalIdState(
         String id,
@@ -26,7 +27,8 @@ public record TransactionalIdState(
         @Nullable Transaction ongoing,
         @Nullable EndedTransaction ended,
         @Nullable TransactSequence sequence,
-        long lockToken) {
+        long lockToken,
+        long owner) {
 
     static final Comparator<TransactionalIdState> OLDEST_FIRST =
             Comparator.comparingLong(TransactionalIdState::updatedMs).thenComparing(TransactionalIdState::id);
@@ -77,26 +79,31 @@ public record TransactionalIdState(
 
     TransactionalIdState withProducer(ProducerIdAndEpoch next, ProducerIdAndEpoch replaced) {
         return new TransactionalIdState(
-                id, next, replaced, timeoutMs, updatedMs, nextNumber, ongoing, ended, sequence, lockToken);
+                id, next, replaced, timeoutMs, updatedMs, nextNumber, ongoing, ended, sequence, lockToken, owner);
     }
 
     TransactionalIdState updated(int newTimeoutMs, long nowMs) {
         return new TransactionalIdState(
-                id, producer, previous, newTimeoutMs, nowMs, nextNumber, ongoing, ended, sequence, lockToken);
+                id, producer, previous, newTimeoutMs, nowMs, nextNumber, ongoing, ended, sequence, lockToken, owner);
     }
 
     TransactionalIdState withTransactions(long number, @Nullable Transaction open, @Nullable EndedTransaction last) {
         return new TransactionalIdState(
-                id, producer, previous, timeoutMs, updatedMs, number, open, last, sequence, lockToken);
+                id, producer, previous, timeoutMs, updatedMs, number, open, last, sequence, lockToken, owner);
     }
 
     TransactionalIdState withLockToken(long token) {
         return new TransactionalIdState(
-                id, producer, previous, timeoutMs, updatedMs, nextNumber, ongoing, ended, sequence, token);
+                id, producer, previous, timeoutMs, updatedMs, nextNumber, ongoing, ended, sequence, token, owner);
+    }
+
+    TransactionalIdState withOwner(long next) {
+        return new TransactionalIdState(
+                id, producer, previous, timeoutMs, updatedMs, nextNumber, ongoing, ended, sequence, lockToken, next);
     }
 
     TransactionalIdState withSequence(TransactSequence committed) {
         return new TransactionalIdState(
-                id, producer, previous, timeoutMs, updatedMs, nextNumber, ongoing, ended, committed, lockToken);
+                id, producer, previous, timeoutMs, updatedMs, nextNumber, ongoing, ended, committed, lockToken, owner);
     }
 }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +23,8 @@ final class TransactionalIds {
     private final Map<String, TransactionalIdState> byId = new TreeMap<>();
     /** Has each id's current producer id, and that of its ended transaction. */
     private final Map<Long, String> byProducerId = new TreeMap<>();
-    /** The ids without an ongoing transaction or missing markers, least recently updated first. */
-    private final NavigableSet<TransactionalIdState> idle = new TreeSet<>(TransactionalIdState.OLDEST_FIRST);
+    /** The ids without an ongoing transaction or missing markers, by owner, least recently updated first. */
+    private final Map<Long, NavigableSet<TransactionalIdState>> idle = new TreeMap<>();
 
     private final SerialIds serial = new SerialIds();
 
@@ -62,12 +63,15 @@ final class TransactionalIds {
         return byId.size();
     }
 
-    /** The least recently updated idle id, unless it was updated after the given time. */
+    /** The least recently updated idle id of the selected owners, unless it was updated after the given time. */
     @Nullable
-    String idleSince(long timeMs) {
-        return idle.isEmpty() || idle.first().updatedMs() > timeMs
-                ? null
-                : idle.first().id();
+    String idleSince(long timeMs, LongPredicate owners) {
+        return idle.values().stream()
+                .map(NavigableSet::first)
+                .filter(state -> state.updatedMs() <= timeMs && owners.test(state.owner()))
+                .min(TransactionalIdState.OLDEST_FIRST)
+                .map(TransactionalIdState::id)
+                .orElse(null);
     }
 
     /** A superseded id that the quota no longer has room for. */
@@ -80,19 +84,20 @@ final class TransactionalIds {
     void apply(String id, @Nullable TransactionalIdState next) {
         TransactionalIdState before = next == null ? byId.remove(id) : byId.put(id, next);
         if (before != null) {
-            if (idle.remove(before)) {
+            if (active.remove(id) == null) {
+                idle.computeIfPresent(before.owner(), (owner, ids) -> ids.remove(before) && ids.isEmpty() ? null : ids);
                 serial.remove(before);
             }
-            active.remove(id);
             byProducerId.remove(before.producer().id());
             if (before.ended() != null) {
                 byProducerId.remove(before.ended().transaction().producer().id());
             }
-            quota.add(-TransactionQuota.bytes(before));
+            quota.add(before.owner(), -TransactionQuota.bytes(before));
         }
         if (next != null) {
             if (next.ongoing() == null && !next.needsMarkers()) {
-                idle.add(next);
+                idle.computeIfAbsent(next.owner(), owner -> new TreeSet<>(TransactionalIdState.OLDEST_FIRST))
+                        .add(next);
                 serial.add(next);
             } else {
                 active.put(id, next);
@@ -101,7 +106,7 @@ final class TransactionalIds {
             if (next.ended() != null) {
                 byProducerId.put(next.ended().transaction().producer().id(), id);
             }
-            quota.add(TransactionQuota.bytes(next));
+            quota.add(next.owner(), TransactionQuota.bytes(next));
         }
     }
 

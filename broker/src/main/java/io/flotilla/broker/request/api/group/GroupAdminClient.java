@@ -121,8 +121,10 @@ public final class GroupAdminClient {
     }
 
     CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, CallContext caller) {
-        CoordinateRequest reset =
-                CoordinateRequest.newBuilder().setReset(request).build();
+        CoordinateRequest reset = CoordinateRequest.newBuilder()
+                .setReset(request)
+                .setPrincipal(caller.principal())
+                .build();
         return router.ensureTopicExists()
                 .thenCompose(created -> router.toExisting(request.getGroup(), reset, timeoutMs(caller)))
                 .thenApply(CoordinateResponse::getReset);

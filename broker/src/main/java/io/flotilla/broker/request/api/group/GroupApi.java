@@ -169,7 +169,7 @@ public final class GroupApi {
                     new AuthorizedItems<>(commit.offsets(), offset -> authorizer.check(caller, READ, offset.topic()));
             return offsets.run(
                             List.<OffsetResult>of(),
-                            allowed -> commitAuthorized(commit.withOffsets(allowed), transaction))
+                            allowed -> commitAuthorized(commit.withOffsets(allowed), transaction, caller.principal()))
                     .thenApply(results -> offsets.merge(
                             results,
                             (offset, error) ->
@@ -179,12 +179,12 @@ public final class GroupApi {
 
     /** A transactional producer may commit before any consumer has created the offsets topic. */
     private CompletableFuture<List<OffsetResult>> commitAuthorized(
-            OffsetCommit commit, @Nullable Enlistment transaction) {
+            OffsetCommit commit, @Nullable Enlistment transaction, String principal) {
         return transaction == null
-                ? CallbackFuture.of(reply -> coordinator.commit(commit, reply))
+                ? CallbackFuture.of(reply -> coordinator.commit(commit, principal, reply))
                 : topic.ensureExists()
                         .thenCompose(image -> CallbackFuture.<List<OffsetResult>>of(
-                                reply -> coordinator.commit(commit, transaction, reply)))
+                                reply -> coordinator.commit(commit, principal, transaction, reply)))
                         .toCompletableFuture();
     }
 

@@ -58,7 +58,7 @@ public final class KafkaGroupApi {
                 READ,
                 group,
                 () -> CallbackFuture.<ClassicResponse>of(reply -> coordinator.submitParked(
-                        group, id, (core, now) -> core.joinClassic(group, join, id, now), reply)));
+                        group, caller.principal(), id, (core, now) -> core.joinClassic(group, join, id, now), reply)));
     }
 
     /** Completes when the leader's assignment is committed. */
@@ -69,7 +69,7 @@ public final class KafkaGroupApi {
                 READ,
                 group,
                 () -> CallbackFuture.<ClassicResponse>of(reply -> coordinator.submitParked(
-                        group, id, (core, now) -> core.syncClassic(group, sync, id, now), reply)));
+                        group, caller.principal(), id, (core, now) -> core.syncClassic(group, sync, id, now), reply)));
     }
 
     public CompletableFuture<Nothing> heartbeat(
@@ -86,7 +86,10 @@ public final class KafkaGroupApi {
     public CompletableFuture<List<Optional<FlotillaError>>> leave(
             String group, List<MemberIdentity> members, CallContext caller) {
         return authorizer.ifAllowed(
-                caller, READ, group, () -> submit(group, (core, now) -> core.leaveClassic(group, members, now)));
+                caller,
+                READ,
+                group,
+                () -> submit(group, caller, (core, now) -> core.leaveClassic(group, members, now)));
     }
 
     public CompletableFuture<Assignment> poll(ConsumerHeartbeat heartbeat, CallContext caller) {
@@ -94,11 +97,12 @@ public final class KafkaGroupApi {
                 caller, heartbeat.group(), heartbeat.topics().orElse(List.of()));
         return denied.isPresent()
                 ? CompletableFuture.failedFuture(denied.get().exception())
-                : submit(heartbeat.group(), (core, now) -> core.poll(heartbeat, now))
+                : submit(heartbeat.group(), caller, (core, now) -> core.poll(heartbeat, now))
                         .thenApply(assignment -> authorizer.visible(assignment, caller));
     }
 
-    private <R> CompletableFuture<R> submit(String group, BiFunction<GroupCore, EventTime, Decision<R>> request) {
-        return CallbackFuture.of(reply -> coordinator.submit(group, request, reply));
+    private <R> CompletableFuture<R> submit(
+            String group, CallContext caller, BiFunction<GroupCore, EventTime, Decision<R>> request) {
+        return CallbackFuture.of(reply -> coordinator.submit(group, caller.principal(), request, reply));
     }
 }

@@ -82,12 +82,13 @@ public final class LocalGroupHandler {
                         DeleteGroupsResponse.newBuilder().addAllResults(all).build());
     }
 
-    public CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request) {
+    public CompletableFuture<ResetOffsetsResponse> reset(ResetOffsetsRequest request, String principal) {
         CallbackFuture<List<io.flotilla.broker.coordinator.group.core.request.OffsetResult>> reply =
                 new CallbackFuture<>();
         try {
             shards.reset(
                     request.getGroup(),
+                    principal,
                     request.getOffsetsList().stream().map(GroupMessages::entry).toList(),
                     reply);
         } catch (FlotillaException e) {

@@ -41,7 +41,7 @@ public final class MemberConnection {
         try {
             authorize(request, caller);
             switch (request.getKindCase()) {
-                case HELLO -> join(request.getHello(), stream);
+                case HELLO -> join(request.getHello(), caller, stream);
                 case HEARTBEAT ->
                     coordinator.heartbeat(GroupMessages.heartbeat(request.getHeartbeat(), requireJoined()), stream);
                 case LEAVE ->
@@ -101,13 +101,13 @@ public final class MemberConnection {
         }
     }
 
-    private void join(JoinHello message, MemberStream stream) {
+    private void join(JoinHello message, CallContext caller, MemberStream stream) {
         if (member != null) {
             throw GroupMessages.invalid("duplicate hello on this stream; open a new stream to join again");
         }
         JoinParams join = GroupMessages.joinParams(message, peer);
         member = new MemberStreamId(join.group(), join.memberId(), peer.connection());
-        coordinator.join(join, stream);
+        coordinator.join(join, caller.principal(), stream);
     }
 
     private MemberStreamId requireJoined() {

@@ -59,6 +59,7 @@ public record KafkaShareApi(
                 ? CompletableFuture.failedFuture(error.get().exception())
                 : CallbackFuture.of(reply -> coordinator.submitShare(
                         group,
+                        caller.principal(),
                         (groups, now) -> groups.heartbeat(
                                 group, heartbeat, topic -> acls.mayDescribeTopic(caller, topic), sessionTimeoutMs, now),
                         reply));

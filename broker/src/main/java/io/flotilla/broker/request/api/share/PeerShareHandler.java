@@ -14,6 +14,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.AcknowledgeRecords;
+import io.flotilla.proto.internal.v1.LoadShareState;
+import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.LockAcknowledgement;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
@@ -41,7 +43,7 @@ public record PeerShareHandler(
         ShareResponse.Builder response = ShareResponse.newBuilder();
         return switch (request.getKindCase()) {
             case LOAD ->
-                submit(group, (groups, now) -> groups.load(group, request.getLoad()))
+                load(group, request.getLoad())
                         .thenApply(loaded -> response.setLoaded(loaded).build());
             case WRITE ->
                 submit(group, (groups, now) -> groups.write(group, request.getWrite()))
@@ -60,6 +62,11 @@ public record PeerShareHandler(
                         FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, "the request specifies no operation")
                                 .exception());
         };
+    }
+
+    private CompletableFuture<LoadedShareState> load(String group, LoadShareState request) {
+        return CallbackFuture.of(reply -> coordinator.submitShare(
+                group, request.getPrincipal(), (groups, now) -> groups.load(group, request), reply));
     }
 
     private <R> CompletableFuture<R> submit(

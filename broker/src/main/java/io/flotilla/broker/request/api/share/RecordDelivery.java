@@ -72,7 +72,8 @@ final class RecordDelivery {
                                 request.getMaxBytes() == 0 ? BYTES_MAX : Math.min(BYTES_MAX, request.getMaxBytes()),
                                 request.getMaxRecordBytes()),
                         request.getLockMs(),
-                        false),
+                        false,
+                        request.getPrincipal()),
                 request.getWaitMs(),
                 request.hasWokenBy() ? ShareGroups.partitionId(request.getWokenBy()) : null);
         var unused = response.whenComplete((done, failure) -> acquired.cancel(false));

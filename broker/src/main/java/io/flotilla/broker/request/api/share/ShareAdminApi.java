@@ -211,7 +211,7 @@ public record ShareAdminApi(
             ResetShareGroupOffsetsRequest request, CallContext caller) {
         check(request.getGroup(), READ, caller);
         checkRange("the number of offsets", request.getOffsetsCount(), ENTRIES_MAX);
-        ResetShareState.Builder reset = ResetShareState.newBuilder();
+        ResetShareState.Builder reset = ResetShareState.newBuilder().setPrincipal(caller.principal());
         ResetShareGroupOffsetsResponse.Builder response = ResetShareGroupOffsetsResponse.newBuilder();
         for (ShareStartOffset start : request.getOffsetsList()) {
             ShareOffsetsResult.Builder result = response.addResultsBuilder();

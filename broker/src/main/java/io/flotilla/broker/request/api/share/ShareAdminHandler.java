@@ -125,7 +125,8 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
     private CompletableFuture<Boolean> reset(ResetShareState request) {
         Map<PartitionId, Long> offsets = new TreeMap<>();
         request.getOffsetsList().forEach(start -> offsets.put(ShareGroups.partitionId(start), start.getOffset()));
-        return submit((groups, now) -> groups.reset(group, offsets));
+        return CallbackFuture.of(reply -> coordinator.submitShare(
+                group, request.getPrincipal(), (groups, now) -> groups.reset(group, offsets), reply));
     }
 
     private CompletableFuture<DeleteShareTopics> deleteTopics(DeleteShareTopics request) {

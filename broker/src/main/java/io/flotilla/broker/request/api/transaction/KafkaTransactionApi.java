@@ -62,7 +62,7 @@ public final class KafkaTransactionApi {
     /** @param expected see {@link TransactionCore#init} */
     public CompletableFuture<ProducerIdAndEpoch> init(
             String id, int timeoutMs, ProducerIdAndEpoch expected, CallContext caller) {
-        return write(id, caller, reply -> coordinator.init(id, timeoutMs, expected, 0, reply));
+        return write(id, caller, reply -> coordinator.init(id, timeoutMs, expected, 0, caller.principal(), reply));
     }
 
     /** The caller has checked that the partitions exist at the revision, and that the client may write to them. */

@@ -148,13 +148,14 @@ public final class PeerTransactionHandler {
         int timeoutMs = request.getInit().getTimeoutMs();
         return withProducer(id, reply -> {
             if (request.hasSequence()) {
-                coordinator.beginAttempt(id, timeoutMs, request.getSequence(), reply);
+                coordinator.beginAttempt(id, timeoutMs, request.getSequence(), request.getPrincipal(), reply);
             } else {
                 coordinator.init(
                         id,
                         timeoutMs,
                         ProducerIdAndEpoch.NONE,
                         request.getInit().getLock().getToken(),
+                        request.getPrincipal(),
                         reply);
             }
         });

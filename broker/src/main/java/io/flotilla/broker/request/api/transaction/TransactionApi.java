@@ -47,7 +47,10 @@ public final class TransactionApi implements TransactAttempts {
 
     public CompletionStage<InitTransactionsResponse> init(InitTransactionsRequest request, CallContext caller) {
         String id = request.getTransactionalId();
-        return forwardIfReachable(id, ForwardTransactionRequest.newBuilder().setInit(request), caller)
+        return forwardIfReachable(
+                        id,
+                        ForwardTransactionRequest.newBuilder().setInit(request).setPrincipal(caller.principal()),
+                        caller)
                 .thenApply(response -> InitTransactionsResponse.newBuilder()
                         .setProducer(response.getProducer())
                         .setCoordinatorEndpoint(router.endpointOf(id, caller))
@@ -68,7 +71,10 @@ public final class TransactionApi implements TransactAttempts {
             InitTransactionsRequest request, TransactSequence sequence, CallContext caller) {
         return forward(
                         request.getTransactionalId(),
-                        ForwardTransactionRequest.newBuilder().setInit(request).setSequence(sequence),
+                        ForwardTransactionRequest.newBuilder()
+                                .setInit(request)
+                                .setPrincipal(caller.principal())
+                                .setSequence(sequence),
                         caller)
                 .thenApply(response -> response.hasProducer() ? Optional.of(response.getProducer()) : Optional.empty());
     }

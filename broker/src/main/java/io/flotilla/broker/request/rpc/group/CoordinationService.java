@@ -42,7 +42,7 @@ public final class CoordinationService extends CoordinationServiceGrpc.Coordinat
                 groups.delete(request.getDelete())
                         .thenApply(result -> response.setDelete(result).build());
             case RESET ->
-                groups.reset(request.getReset())
+                groups.reset(request.getReset(), request.getPrincipal())
                         .thenApply(result -> response.setReset(result).build());
             case COPY -> groups.copy(request.getCopy()).thenApply(done -> response.build());
             case QUESTION_NOT_SET -> throw GroupMessages.invalid("the request specifies no operation");

@@ -26,6 +26,25 @@ class KvCoreTest {
     private final KvFixture store = new KvFixture(new KvSettings(65_536, 16_384, 1L << 30));
 
     @Test
+    void aPrincipalThatFillsTheStoreLeavesRoomForAnotherAlsoAfterASnapshot() {
+        String value = "x".repeat(6_000);
+        for (int key = 0; key < 10; key++) {
+            store.write("/" + key, value);
+        }
+        for (int write = 0; write < 100; write++) {
+            store.write("/0", value);
+            store.writeChunkIfDue();
+        }
+        assertThat(store.log.firstKey()).isGreaterThan(10);
+        store.failOver();
+
+        assertThatThrownBy(() -> store.write("/more", value)).hasMessageContaining("STORE_FULL");
+        var bob = new KvCaller("User:bob", 2, false, key -> true, key -> true);
+        var request = KvRequest.newBuilder().setTxn(store.txn(put("/bob", value, 0)));
+        assertThat(store.handle(request, bob).getTxn().getSucceeded()).isTrue();
+    }
+
+    @Test
     void aRejectedOperationLeavesTheWholeTransactionUnapplied() {
         store.write("/text", "abc");
         store.write("/max", Long.toString(Long.MAX_VALUE));
@@ -64,7 +83,7 @@ class KvCoreTest {
         var increment = KvRequest.newBuilder().setTxn(store.txn(add("/n", 1)));
 
         store.handle(increment);
-        store.handle(increment, new KvCaller("User:bob", false, key -> true, key -> true));
+        store.handle(increment, new KvCaller("User:bob", 2, false, key -> true, key -> true));
 
         assertThat(store.contents()).containsExactly("/n=2");
     }
@@ -179,9 +198,9 @@ class KvCoreTest {
     void onlyItsOwnerOrASuperUserUsesALease() {
         long lease = store.grant(1_000);
 
-        assertThatThrownBy(() -> store.keepAlive(lease, new KvCaller("User:bob", false, key -> true, key -> true)))
+        assertThatThrownBy(() -> store.keepAlive(lease, new KvCaller("User:bob", 2, false, key -> true, key -> true)))
                 .hasMessageContaining("another principal");
-        assertThat(store.keepAlive(lease, new KvCaller("User:root", true, key -> true, key -> true))
+        assertThat(store.keepAlive(lease, new KvCaller("User:root", 3, true, key -> true, key -> true))
                         .getTtlMs())
                 .isEqualTo(1_000);
     }
@@ -194,11 +213,11 @@ class KvCoreTest {
         store.commit(txn);
         store.lock("/l", lease, "r", false);
         List<String> names = List.of("/key", "/seq-", "/l");
-        store.keepAlive(lease, new KvCaller("User:alice", false, key -> true, names::contains));
+        store.keepAlive(lease, new KvCaller("User:alice", 1, false, key -> true, names::contains));
         store.passMs(999);
 
         for (String denied : names) {
-            var caller = new KvCaller("User:alice", false, key -> true, key -> !key.startsWith(denied));
+            var caller = new KvCaller("User:alice", 1, false, key -> true, key -> !key.startsWith(denied));
             assertThatThrownBy(() -> store.keepAlive(lease, caller)).hasMessageContaining("key '" + denied + "'");
         }
 

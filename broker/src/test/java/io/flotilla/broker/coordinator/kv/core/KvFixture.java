@@ -28,7 +28,7 @@ import java.util.TreeMap;
 
 /** A store with its log. Each request is committed at once, and the log is trimmed as the coordinator would. */
 final class KvFixture {
-    static final KvCaller ALICE = new KvCaller("User:alice", false, key -> true, key -> true);
+    static final KvCaller ALICE = new KvCaller("User:alice", 1, false, key -> true, key -> true);
 
     final NavigableMap<Long, CoordinatorRecord> log = new TreeMap<>();
     final List<String> woken = new ArrayList<>();

@@ -11,6 +11,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.proto.internal.v1.LoadShareState;
@@ -139,7 +140,9 @@ class ShareGroupsTest {
 
     @Test
     void fullCoordinatorRejectsNewSharePartitionsButNoWrite() {
-        queue.quota.offsetBytes().add(queue.quota.offsetBytes().limit());
+        queue.quota
+                .offsetBytes()
+                .add(QuotaUsage.NO_OWNER, queue.quota.offsetBytes().limit());
         queue.scanUnordered(1);
 
         assertThat(queue.load("new", 0, 1, 0).error().code()).isEqualTo(ErrorCode.POLICY_VIOLATION);

@@ -6,6 +6,7 @@ import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.record.QuotaUsage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -86,7 +87,7 @@ class ShareMembersTest {
         assertThat(heartbeat("a", 1, null).error().code()).isEqualTo(ErrorCode.GROUP_ID_NOT_FOUND);
         int epoch = heartbeat("a", 0, JOBS).value().epoch();
         groups.tick(new EventTime(groups.nextDeadlineNanos(), 0));
-        quota.groups().add(quota.groups().limit() / 2);
+        quota.groups().add(QuotaUsage.NO_OWNER, quota.groups().limit() / 2);
         log.clear(); // compaction leaves only the tombstone
         log.addAll(groups.topicsChanged(ShareFixture.image(2)));
 

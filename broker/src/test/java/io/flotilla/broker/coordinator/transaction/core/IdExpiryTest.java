@@ -3,9 +3,10 @@ package io.flotilla.broker.coordinator.transaction.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.QuotaCounter;
+import io.flotilla.model.record.QuotaUsage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -21,10 +22,11 @@ class IdExpiryTest {
     private static final int TIMEOUT_MS = 60_000;
     private static final TransactionSettings SETTINGS = new TransactionSettings(TIMEOUT_MS, 7 * 24 * HOUR_MS);
 
-    private final TransactionQuota quota = new TransactionQuota(1_000_000, QuotaCounter.singleThreaded());
+    private final TransactionQuota quota = new TransactionQuota(QuotaUsage.singleThreaded(1_000_000));
     private final List<Shard> shards = Stream.generate(Shard::new).limit(5).toList();
     private long nowMs = HOUR_MS;
     private long spareId;
+    private long owner = 1;
 
     private final class Shard {
         final List<CoordinatorRecord> log = new ArrayList<>();
@@ -86,6 +88,22 @@ class IdExpiryTest {
     }
 
     @Test
+    void principalThatFillsTheQuotaNeitherDisplacesNorBlocksTheIdsOfAnother() {
+        init("quiet");
+        after(2 * HOUR_MS);
+        owner = 2;
+        IntStream.range(0, 2_000).forEach(number -> init("random" + number));
+        shards.forEach(Shard::failOver);
+        assertThat(init("random-and-last").error().code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
+
+        owner = 1;
+        assertThat(IntStream.range(0, 100))
+                .allMatch(number -> init("app" + number).error() == null);
+        assertThat(after(2 * HOUR_MS).exists("quiet")).isTrue();
+        assertThat(quota.usedBytes()).isLessThanOrEqualTo(quota.limitBytes());
+    }
+
+    @Test
     void oldCheckpointsStayWhileThereIsRoom() {
         runJob("sink", 1, 250, true);
 
@@ -108,7 +126,7 @@ class IdExpiryTest {
     }
 
     private TransactionDecision<ProducerIdAndEpoch> init(String id) {
-        return shard(id).run(core -> core.init(id, TIMEOUT_MS, ProducerIdAndEpoch.NONE, spareId++, now()));
+        return shard(id).run(core -> core.init(id, TIMEOUT_MS, ProducerIdAndEpoch.NONE, 0, owner, spareId++, now()));
     }
 
     private void commit(String id, ProducerIdAndEpoch producer) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
+import static io.flotilla.model.record.QuotaUsage.NO_OWNER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -11,7 +12,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.QuotaCounter;
+import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,7 @@ class TransactionCoreTest {
 
     private final List<CoordinatorRecord> log = new ArrayList<>();
     private final Map<String, EndedTransaction> markers = new TreeMap<>();
-    private final TransactionQuota quota = new TransactionQuota(2_000_000, QuotaCounter.singleThreaded());
+    private final TransactionQuota quota = new TransactionQuota(QuotaUsage.singleThreaded(2_000_000));
     private TransactionCore core = new TransactionCore(SETTINGS, quota);
     private long nowMs = DAY_MS;
     private long spareId = 100;
@@ -179,11 +180,12 @@ class TransactionCoreTest {
 
     @Test
     void lowerLockTokenIsFencedEvenAfterAFailover() {
-        apply(core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, 8, spareId++, now()));
+        apply(core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, 8, NO_OWNER, spareId++, now()));
         failOver();
 
         assertRejected(
-                core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, 7, spareId++, now()), ErrorCode.PRODUCER_FENCED);
+                core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, 7, NO_OWNER, spareId++, now()),
+                ErrorCode.PRODUCER_FENCED);
     }
 
     @Test
@@ -355,7 +357,7 @@ class TransactionCoreTest {
     @Test
     void idleIdExpiresEarlyWhileTheQuotaIsExceeded() {
         init();
-        quota.add(quota.limitBytes());
+        quota.add(NO_OWNER, quota.limitBytes());
 
         after(TimeUnit.HOURS.toMillis(1));
 
@@ -374,7 +376,7 @@ class TransactionCoreTest {
 
     @Test
     void tickThatExpiresLongIdsWritesABoundedBatch() {
-        core = new TransactionCore(SETTINGS, new TransactionQuota(Integer.MAX_VALUE, QuotaCounter.singleThreaded()));
+        core = new TransactionCore(SETTINGS, new TransactionQuota(QuotaUsage.singleThreaded(Integer.MAX_VALUE)));
         for (int i = 0; i < 300; i++) {
             core.init("x".repeat(30_000) + i, TIMEOUT_MS, ProducerIdAndEpoch.NONE, spareId++, now());
         }
@@ -418,7 +420,7 @@ class TransactionCoreTest {
     }
 
     private TransactionDecision<ProducerIdAndEpoch> begin(long number, String digest) {
-        return apply(core.beginAttempt(ID, TIMEOUT_MS, sequence(number, digest), spareId++, now()));
+        return apply(core.beginAttempt(ID, TIMEOUT_MS, sequence(number, digest), NO_OWNER, spareId++, now()));
     }
 
     private TransactionDecision<Long> enlist(ProducerIdAndEpoch producer, Participants participants) {
