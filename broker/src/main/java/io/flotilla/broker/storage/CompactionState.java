@@ -2,6 +2,7 @@ package io.flotilla.broker.storage;
 
 import io.flotilla.broker.storage.file.ChecksummedFile;
 import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.SegmentSummary;
@@ -66,6 +67,9 @@ public final class CompactionState {
     private volatile long cleanedOffset;
     /** See {@link #markerCleanupOffset}. Written by the loop. */
     private volatile long markerCleanupOffset;
+
+    /** Guarded by this: the log end offset when the last cleaning finished. */
+    private long endAtLastCleaning;
 
     /** The result of a segment swap. */
     public enum Outcome {
@@ -180,6 +184,17 @@ public final class CompactionState {
                 log.shareRetention().finished());
     }
 
+    /**
+     * The tombstones below this offset need not wait for delete.retention.ms, because no replica has the values that
+     * they delete. A loading coordinator may have read one before the last cleaning; an append shows that its load is
+     * over.
+     */
+    public synchronized long tombstoneCleanupOffset() {
+        return LogFolder.hasShortLivedKeys(log.folder()) && log.view().logEnd() > endAtLastCleaning
+                ? Math.min(markerCleanupOffset, cleanedOffset)
+                : 0;
+    }
+
     /** Creates the output file; null if the claim is stale. */
     public synchronized @Nullable CleanedSegment create(Claim claim, long baseOffset) {
         return isStale(claim) ? null : CleanedSegment.create(storage, baseOffset);
@@ -239,6 +254,7 @@ public final class CompactionState {
                 storage.disk().syncDirectory(storage.folder());
             });
             cleanedTo = offset;
+            endAtLastCleaning = log.view().logEnd();
             cleanedOffset = offset;
         }
     }

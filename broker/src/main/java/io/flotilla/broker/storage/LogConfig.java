@@ -104,6 +104,11 @@ public record LogConfig(
         return merged.equals(this) ? this : merged; // most logs share one
     }
 
+    LogConfig withSegmentBytes(int bytes) {
+        return new LogConfig(
+                bytes, indexIntervalBytes, producers, segmentMs, retention, compaction, timestamps, indexes);
+    }
+
     /** Shutdown writes no index files if recovery would replay fewer bytes than this, which saves their fsyncs. */
     int indexFilesThresholdBytes() {
         return Math.min(BYTES_WORTH_COMPANIONS_MAX, segmentBytes / 4);

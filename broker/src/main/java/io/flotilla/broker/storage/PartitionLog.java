@@ -11,6 +11,7 @@ import io.flotilla.broker.storage.segment.TruncationTracker;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.Invariant;
+import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
@@ -96,7 +97,10 @@ public final class PartitionLog {
         if (!LogFolder.isInternal(folder())) { // a coordinator must be able to write and compact
             shareRetention.configure(topic);
         }
-        config = storage.config().with(topic);
+        LogConfig merged = storage.config().with(topic);
+        config = LogFolder.hasShortLivedKeys(folder())
+                ? merged.withSegmentBytes(InternalTopic.segmentBytes(merged.segmentBytes()))
+                : merged;
     }
 
     /** Any thread. */

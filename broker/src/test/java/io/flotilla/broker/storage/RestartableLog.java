@@ -28,15 +28,22 @@ public final class RestartableLog implements LogStorage.Checkpoint {
     private final List<DiskException> failures = new ArrayList<>();
     private LogOffsets checkpointed = LogOffsets.NONE;
     private DirectoryHealth health;
+    private String folder;
     private PartitionLog log;
     private boolean checkpointFull;
     private int segmentReads;
 
     public RestartableLog(String name) {
         disk = new SimulatedDisk(name);
-        disk.createDirectory("p");
-        disk.syncDirectory("");
+        useFolder("p");
         open();
+    }
+
+    /** From the next crash on, the log is a new one in this folder. */
+    public void useFolder(String name) {
+        folder = name;
+        disk.createDirectory(name);
+        disk.syncDirectory("");
     }
 
     public PartitionLog log() {
@@ -73,7 +80,7 @@ public final class RestartableLog implements LogStorage.Checkpoint {
         log = LogRecovery.open(
                 new LogStorage(
                         new CountingDisk(),
-                        LogFolder.found(new UnsyncedFolders(disk), "p"),
+                        LogFolder.found(new UnsyncedFolders(disk), folder),
                         SMALL_SEGMENTS,
                         health,
                         this),

@@ -31,6 +31,9 @@ public record InternalTopic(
     /** Small, because the active segment is never compacted, and a new coordinator replays all of it. */
     private static final int SEGMENT_BYTES = 2 << 20;
 
+    /** The segment.bytes that releases before 0.4.0 stored in the topics that they created. */
+    private static final int LEGACY_SEGMENT_BYTES = 100 << 20;
+
     /** Synced and retained indefinitely, whatever the cluster's defaults. */
     private static final TreePMap<String, String> DURABLE = TreePMap.singleton("cleanup.policy", "compact")
             .plus("durability", "synced")
@@ -106,6 +109,11 @@ public record InternalTopic(
     /** The partition that stores a key, by the same hash as Kafka's coordinators. */
     public static int partitionOf(String key, int partitions) {
         return (key.hashCode() & Integer.MAX_VALUE) % partitions;
+    }
+
+    /** The size at which the segments of a compacted internal topic roll, given its segment.bytes. */
+    public static int segmentBytes(int configured) {
+        return configured == LEGACY_SEGMENT_BYTES ? SEGMENT_BYTES : configured;
     }
 
     public String keyType() {

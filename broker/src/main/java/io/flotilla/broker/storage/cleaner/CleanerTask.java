@@ -181,7 +181,8 @@ final class CleanerTask {
                         nowMs,
                         expiryMs,
                         rules.deleteRetentionMs(),
-                        log.compaction().markerCleanupOffset()),
+                        log.compaction().markerCleanupOffset(),
+                        log.compaction().tombstoneCleanupOffset()),
                 retainedProducerBatches(segments),
                 keepEncoding);
         write(segments.stream().filter(segment -> segment.baseOffset() < end).toList(), filter);

@@ -41,8 +41,16 @@ final class CompactionFilter implements BatchFilter {
      * @param expiryMs tombstones whose delete horizon is at or before this time are removed
      * @param deleteRetentionMs added to {@code nowMs} to set a new delete horizon
      * @param markersEnd no replica needs the transaction markers below this offset
+     * @param tombstonesEnd the tombstones below this offset are removed before their delete horizon, if that is finite
      */
-    record Scope(long start, long end, long nowMs, long expiryMs, long deleteRetentionMs, long markersEnd) {
+    record Scope(
+            long start,
+            long end,
+            long nowMs,
+            long expiryMs,
+            long deleteRetentionMs,
+            long markersEnd,
+            long tombstonesEnd) {
         long horizonMs() {
             long horizon = nowMs + deleteRetentionMs;
             return horizon < nowMs ? Long.MAX_VALUE : horizon;
@@ -99,7 +107,7 @@ final class CompactionFilter implements BatchFilter {
             withoutKey += key == null ? 1 : 0;
             boolean last = key != null && records.offset() >= scope.start && records.offset() >= latest.latest(key);
             boolean tombstone = records.value() == null;
-            if (last && !(tombstone && isPast(horizonMs))) {
+            if (last && !(tombstone && hasExpired(batch, horizonMs))) {
                 kept.set(i);
                 tombstones |= tombstone;
             }
@@ -141,8 +149,9 @@ final class CompactionFilter implements BatchFilter {
         }
     }
 
-    private boolean isPast(long horizonMs) {
-        return horizonMs != BatchRewrite.NO_HORIZON && scope.expiryMs >= horizonMs;
+    private boolean hasExpired(BatchView batch, long horizonMs) {
+        boolean obsolete = batch.nextOffset() <= scope.tombstonesEnd && horizonMs != Long.MAX_VALUE;
+        return horizonMs != BatchRewrite.NO_HORIZON && (obsolete || scope.expiryMs >= horizonMs);
     }
 
     private @Nullable ByteBuffer emptied(BatchView batch) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.storage.file;
 
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
@@ -75,8 +76,17 @@ public final class LogFolder {
 
     /** Whether the folder holds a partition of an internal topic. */
     public static boolean isInternal(String folder) {
-        return InternalTopic.named(folder.substring(0, Math.max(0, folder.lastIndexOf('-'))))
-                .isPresent();
+        return InternalTopic.named(topicOf(folder)).isPresent();
+    }
+
+    /** Whether a group or transaction coordinator replays this log, in which most keys are soon deleted. */
+    public static boolean hasShortLivedKeys(String folder) {
+        String topic = topicOf(folder);
+        return topic.equals(InternalTopics.CONSUMER_OFFSETS) || topic.equals(InternalTopics.TRANSACTION_STATE);
+    }
+
+    private static String topicOf(String folder) {
+        return folder.substring(0, Math.max(0, folder.lastIndexOf('-')));
     }
 
     /** Parses a folder name; null if it is not a log folder. */

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How a follower fetches, truncates and reports. */
@@ -212,6 +213,25 @@ class FollowerReplicaTest {
 
         partition.follows(3, EPOCH).diverges(3, 3, 1);
         assertThat(partition.log().compaction().markerCleanupOffset()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"__consumer_offsets-0, 9, 0", "__consumer_offsets-0, 2, 3", "orders-0, 9, 3"})
+    void coordinatorLogThatEndsBelowWhatAllReplicasHaveCleanedIsCopiedAgain(
+            String folder, long cleaned, long nextFetch) {
+        var empty = PartitionFixture.synced();
+        empty.storage.useFolder(folder);
+        var before = PartitionFixture.restartedFrom(empty)
+                .follows(2, EPOCH)
+                .receives(2, 2, TestBatches.stored(0, EPOCH, 1, 2));
+        var partition = PartitionFixture.restartedFrom(before).follows(2, EPOCH);
+
+        partition.receivesWithoutMarkers(2, cleaned, TestBatches.stored(2, EPOCH, 3));
+        assertThat(partition.lastFetch().logEnd()).isEqualTo(nextFetch);
+
+        partition.receivesWithoutMarkers(2, cleaned, TestBatches.stored(nextFetch, EPOCH, 4));
+        partition.receivesWithoutMarkers(2, cleaned, TestBatches.stored(nextFetch + 1, EPOCH, 5));
+        assertThat(partition.lastFetch().logEnd()).isEqualTo(nextFetch + 2);
     }
 
     @Test

@@ -185,6 +185,12 @@ public final class FollowerReplica implements ReplicaRole {
                             start, end, "the log restarts at the leader's offset " + restart.offset()));
         } else if (step instanceof FollowerStep.Discard discarded) {
             discard(discarded.reason());
+        } else if (mayMissTombstone(header)) {
+            PartitionLog log = context.log();
+            long end = log.logEnd();
+            truncate(
+                    log.truncationSteps(log.planTruncation(log.logStart())),
+                    () -> context.logDeletion(log.logEnd(), end, "the leader may have removed their tombstones"));
         } else if (mayMissMarker(header, batches)) {
             long end = context.log().logEnd();
             long firstOpen = firstOpenOffset();
@@ -287,6 +293,18 @@ public final class FollowerReplica implements ReplicaRole {
             position = batch.end();
         }
         return false;
+    }
+
+    /**
+     * Whether a coordinator's log ends below what all replicas had cleaned, and was not copied from this leader. It may
+     * have been restored from an older copy, with values whose tombstones are gone.
+     */
+    private boolean mayMissTombstone(ReplicaResponseHeader header) {
+        PartitionLog log = context.log();
+        return !matchesLeader
+                && log.logStart() < log.logEnd()
+                && log.logEnd() < header.markerCleanupOffset()
+                && LogFolder.hasShortLivedKeys(log.folder());
     }
 
     /** Ignores a transaction that starts below the log start, which no truncation would remove. */
