@@ -13,7 +13,10 @@ import java.net.Proxy;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -108,6 +111,10 @@ public final class NodeRestore {
             }
             NodeDirectories.finishRestore(directories.all());
             List<String> notes = new ArrayList<>();
+            Instant created = Collections.min(
+                    cluster.nodes().values().stream().map(Manifest::created).toList());
+            notes.add("All writes since the nodes were stopped for the backup of "
+                    + created.truncatedTo(ChronoUnit.SECONDS) + " are lost.");
             if (manifest == null && config.broker()) {
                 notes.add("The backup has no folder for this node, so it starts without logs.");
             }
