@@ -312,6 +312,7 @@ for id in $(named_ids); do
     --endpoint "${node_internal[$id]:-$(endpoint_of "$id" internal)}"
   on_host "${plan_host[$id]}" end_rejoin "$id"
   say "node $id is a voter"
+  say "its server.properties has a RAFT listener in place of controller.quorum.voters"
 done
 tool cluster ready --bootstrap-server "$endpoints" --brokers "$brokers" --full-isr --timeout-ms "${timeout}000" ||
   die "the nodes have rejoined, but not every replica is in sync (see above); watch with: $bin_dir/cluster-status.sh$(again)"
