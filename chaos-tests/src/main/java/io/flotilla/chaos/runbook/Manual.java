@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Reads commands from the pages of docs/operate, and remembers which of them have run. Not thread-safe. */
-final class Manual {
+public final class Manual {
     private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```(\\w*)\\n(.*?)^ *```$");
     private static final Pattern HEADING_OR_BLOCK = Pattern.compile(BLOCK.pattern() + "|^#+ ([^\\n]+)");
     private static final Pattern IN_TEXT = Pattern.compile("(?m)`(flotilla [^`]+)`|^ {4}(\\w+ .+)");
@@ -22,7 +22,7 @@ final class Manual {
     private final Set<String> executed = new HashSet<>();
 
     /** The text from one heading to the next. Its name is a link target, such as {@code scaling.md#add-brokers}. */
-    record Section(String name, String text) {
+    public record Section(String name, String text) {
         /** Returns the contents of the code blocks in this language. */
         List<String> blocks(String language) {
             return BLOCK.matcher(text)
@@ -44,7 +44,7 @@ final class Manual {
         }
 
         /** Returns the first command that contains the words, from a shell block or else from the text. */
-        String command(String words) {
+        public String command(String words) {
             Stream<String> inText = IN_TEXT.matcher(text)
                     .results()
                     .map(match -> match.group(match.group(1) == null ? 2 : 1).replaceAll("\\s+", " "));
@@ -55,7 +55,7 @@ final class Manual {
         }
     }
 
-    Manual(Path directory) throws IOException {
+    public Manual(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path page : files.filter(file -> file.toString().endsWith(".md"))
                     .sorted()
@@ -81,7 +81,7 @@ final class Manual {
         }
     }
 
-    Section section(String name) {
+    public Section section(String name) {
         Section section = sections.get(name);
         if (section == null) {
             throw new IllegalStateException("docs/operate has no section " + name);

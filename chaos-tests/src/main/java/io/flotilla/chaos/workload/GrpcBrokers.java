@@ -10,13 +10,13 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /** A plain gRPC channel to each broker, with the keepalive that docs/develop/grpc.md recommends. Thread-safe. */
-final class GrpcBrokers implements AutoCloseable {
+public final class GrpcBrokers implements AutoCloseable {
     private static final Set<Status.Code> RETRIABLE =
             Set.of(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.RESOURCE_EXHAUSTED);
 
     private final List<ManagedChannel> channels = new ArrayList<>();
 
-    GrpcBrokers(String bootstrapServer) {
+    public GrpcBrokers(String bootstrapServer) {
         for (String endpoint : bootstrapServer.split(",", -1)) {
             channels.add(Grpc.newChannelBuilder("dns:///" + endpoint.strip(), InsecureChannelCredentials.create())
                     .keepAliveTime(15, TimeUnit.SECONDS)
@@ -26,7 +26,7 @@ final class GrpcBrokers implements AutoCloseable {
     }
 
     /** Returns the channel at the index, modulo the number of brokers. */
-    ManagedChannel channel(int index) {
+    public ManagedChannel channel(int index) {
         ManagedChannel channel = channels.get(Math.floorMod(index, channels.size()));
         // gRPC's reconnect backoff grows to minutes and would count as an outage.
         channel.resetConnectBackoff();
@@ -34,7 +34,7 @@ final class GrpcBrokers implements AutoCloseable {
     }
 
     /** Whether the API tells clients to retry on any broker. Such a failure is not a client error. */
-    static boolean isRetriable(Throwable failure) {
+    public static boolean isRetriable(Throwable failure) {
         return RETRIABLE.contains(Status.fromThrowable(failure).getCode());
     }
 

@@ -1,0 +1,127 @@
+package io.flotilla.system.inventory;
+
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** What clients were told and commands printed, which must explain every change of the inventory. Thread-safe. */
+final class Journal {
+    private static final String DEFAULT = " from DEFAULT_CONFIG";
+
+    private record Write(String valuePattern, Instant at) {}
+
+    private final InstantSource clock;
+    private final Map<String, Write> writes = new HashMap<>();
+    private final Map<String, String> printed = new HashMap<>();
+    private final Set<String> changedDefaults = new HashSet<>();
+
+    /** These are keyed by a record's fact. Each record has one reader. */
+    private final Set<String> awaited = new TreeSet<>();
+
+    private final Map<String, Instant> lastDelivered = new HashMap<>();
+    private final Map<String, List<Instant>> finished = new TreeMap<>();
+
+    private Instant lostFrom = Instant.MAX;
+    private Instant lostUntil = Instant.MAX;
+
+    Journal(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    /** A client was told that the fact now matches the pattern. Each fact is written once. */
+    synchronized void acknowledged(String fact, String valuePattern) {
+        writes.put(fact, new Write(valuePattern, clock.instant()));
+    }
+
+    /** As {@link #acknowledged}, for a record that a running reader must get. */
+    synchronized void published(String record, int partition, long offset) {
+        acknowledged(record, Inventory.storedAt(partition, offset));
+        awaited.add(record);
+    }
+
+    synchronized void delivered(String record) {
+        lastDelivered.put(record, clock.instant());
+    }
+
+    /** The reader was told that the record's offset is committed, or its job accepted. */
+    synchronized void finished(String record) {
+        finished.computeIfAbsent(record, unused -> new ArrayList<>()).add(clock.instant());
+    }
+
+    synchronized void printed(String fact, String valuePattern) {
+        printed.put(fact, valuePattern);
+    }
+
+    synchronized void defaultMayChange(String configKey) {
+        changedDefaults.add(configKey);
+    }
+
+    /** What was acknowledged between then and now may be undone. */
+    synchronized void lostSince(Instant backup) {
+        lostFrom = backup;
+        lostUntil = clock.instant();
+    }
+
+    synchronized boolean hasLoss() {
+        return lostFrom.isBefore(lostUntil);
+    }
+
+    /** Returns the differences that nothing explains, and the promises that were not kept. */
+    synchronized List<String> unexplained(Inventory before, Inventory after) {
+        Set<String> facts = new TreeSet<>();
+        Stream.of(before.facts(), after.facts(), writes, printed).forEach(named -> facts.addAll(named.keySet()));
+        List<String> findings = new ArrayList<>();
+        for (String fact : facts) {
+            objection(fact, before.get(fact), after.get(fact))
+                    .ifPresent(reason -> findings.add(fact + ": is " + after.get(fact) + ", but " + reason));
+        }
+        for (String record : awaited) {
+            if (after.facts().containsKey(record) && !lastDelivered.containsKey(record)) {
+                findings.add(record + ": was never delivered");
+            }
+        }
+        finished.forEach((record, times) -> {
+            if (times.stream().anyMatch(at -> !isLost(at) && at.isBefore(lastDelivered.get(record)))) {
+                findings.add(record + ": was delivered after it was finished");
+            }
+        });
+        return findings;
+    }
+
+    private Optional<String> objection(String fact, String was, String is) {
+        if (printed.containsKey(fact)) {
+            return unless(is.matches(printed.get(fact)), "the command printed " + printed.get(fact));
+        }
+        Write write = writes.get(fact);
+        if (write != null) {
+            return unless(
+                    is.matches(write.valuePattern()) || (isLost(write.at()) && is.equals(was)),
+                    "a client was told " + write.valuePattern() + " at " + write.at());
+        }
+        return unless(is.equals(was) || isNewDefault(fact, was, is), "was " + was);
+    }
+
+    /** A new version may add config keys, and change the defaults that its notes name. */
+    private boolean isNewDefault(String fact, String was, String is) {
+        String key = fact.substring(fact.lastIndexOf(' ') + 1);
+        return is.endsWith(DEFAULT)
+                && (was.equals(Inventory.ABSENT) || (was.endsWith(DEFAULT) && changedDefaults.contains(key)));
+    }
+
+    private boolean isLost(Instant at) {
+        return at.isAfter(lostFrom) && at.isBefore(lostUntil);
+    }
+
+    private static Optional<String> unless(boolean explained, String objection) {
+        return explained ? Optional.empty() : Optional.of(objection);
+    }
+}
