@@ -4,6 +4,7 @@ import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.loop.CallLoop;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.gateway.cluster.GatewayContext;
@@ -11,7 +12,6 @@ import io.flotilla.gateway.stream.Outages;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
@@ -127,7 +127,7 @@ final class PendingReceive {
             CallContext caller,
             Runnable checkGroup) {
         this.context = context;
-        this.loop = loop;
+        this.loop = new CallLoop(loop, "a Receive request", this::fail);
         this.router = router;
         this.slowUntilNanos = slowUntilNanos;
         this.outages = outages;
@@ -223,18 +223,15 @@ final class PendingReceive {
         long sentNanos = context.clock().nanos();
         CompletableFuture<ShareResponse> call = call(target, Math.max(1, request.getMaxRecords()), 0);
         CompletableFuture<ShareResponse> response = router.calls().failOnMove(target.asLeader(), call.copy());
-        ControlLoop.Timer timer = loop.after(
-                SLOW_NANOS,
-                () -> run(() -> {
-                    if (!response.isDone()) {
-                        slowUntilNanos.put(
-                                target.broker(),
-                                context.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(Router.TIMEOUT_MS));
-                        overdue.add(target.broker());
-                        asking = false;
-                        tryNext();
-                    }
-                }));
+        ControlLoop.Timer timer = loop.after(SLOW_NANOS, () -> {
+            if (!response.isDone()) {
+                slowUntilNanos.put(
+                        target.broker(), context.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(Router.TIMEOUT_MS));
+                overdue.add(target.broker());
+                asking = false;
+                tryNext();
+            }
+        });
         Consumer<Runnable> onEnded = handle -> {
             timer.cancel();
             if (!overdue.remove(target.broker())) {
@@ -396,10 +393,9 @@ final class PendingReceive {
                     failure -> onEnded.run());
         });
         if (error == null) {
-            waitTimer = loop.after(leftNanos, () -> run(this::tryNext));
+            waitTimer = loop.after(leftNanos, this::tryNext);
         } else {
-            waitTimer = loop.after(
-                    Math.min(backoff.nextNanos(), leftNanos), () -> run(() -> startRound(OptionalInt.empty())));
+            waitTimer = loop.after(Math.min(backoff.nextNanos(), leftNanos), () -> startRound(OptionalInt.empty()));
         }
     }
 
@@ -430,19 +426,11 @@ final class PendingReceive {
     private <T> void then(CompletableFuture<T> future, Consumer<T> onResult, Consumer<FlotillaError> onFailure) {
         var unused = future.whenComplete((value, failure) -> {
             if (!future.isCancelled()) {
-                loop.execute(() -> run(
+                loop.execute(
                         failure == null
                                 ? () -> onResult.accept(value)
-                                : () -> onFailure.accept(StatusErrors.ofFailure(failure))));
+                                : () -> onFailure.accept(StatusErrors.ofFailure(failure)));
             }
         });
-    }
-
-    private void run(Runnable step) {
-        try {
-            step.run();
-        } catch (FlotillaException e) {
-            fail(e.error());
-        }
     }
 }

@@ -71,12 +71,16 @@ class QueueApiTest {
         boolean askedForCompact;
         boolean frozen;
         boolean offline;
+        boolean throwing;
 
         Leader(int id) {
             this.id = id;
         }
 
         CompletableFuture<ShareResponse> call(ShareRequest request, long timeoutMs) {
+            if (throwing) {
+                throw new IllegalStateException("a bug");
+            }
             requests++;
             askedForCompact |= request.getAcquire().getCompact();
             var response = new CompletableFuture<ShareResponse>();
@@ -392,6 +396,24 @@ class QueueApiTest {
 
         assertThat(worker.status).contains("broker 0, the leader of jobs-0");
         assertThat(leaders.get(1).undone).isEqualTo(1);
+    }
+
+    @Test
+    void unexpectedExceptionFailsOnlyItsReceiveAndReleasesItsWaitsAndMemory() {
+        long spareBytes = budget.spareBytes();
+        var received = receive(20_000);
+        loop.pass(1_000);
+        assertThat(budget.spareBytes()).isLessThan(spareBytes);
+
+        leaders.get(1).throwing = true;
+        leaders.get(1).thawWith(1);
+        loop.pass(0);
+
+        assertThatThrownBy(() -> received.getNow(null)).hasMessageContaining("UNKNOWN_SERVER_ERROR (UNKNOWN)");
+        assertThat(leaders.get(0).held.keySet()).isNotEmpty().allMatch(CompletableFuture::isCancelled);
+        assertThat(budget.spareBytes()).isEqualTo(spareBytes);
+        leaders.get(1).throwing = false;
+        assertThat(partitionOf(receive(0))).isEqualTo(1);
     }
 
     /** A subscribed ReceiveStream. */
