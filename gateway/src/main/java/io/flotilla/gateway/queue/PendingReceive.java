@@ -258,6 +258,7 @@ final class PendingReceive {
 
     private CompletableFuture<ShareResponse> call(Target target, int recordsMax, int waitMs) {
         var acquire = AcquireRecords.newBuilder()
+                .setPrincipal(caller.principal())
                 .addAllPartitions(target.partitions())
                 .setMaxRecords(recordsMax)
                 .setMaxRecordBytes(

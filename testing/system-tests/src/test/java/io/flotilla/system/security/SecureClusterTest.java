@@ -9,14 +9,18 @@ import com.nimbusds.jwt.PlainJWT;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
+import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.QueueConsumer;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
+import io.flotilla.proto.internal.v1.GroupRecordKey;
+import io.flotilla.proto.internal.v1.TransactionalIdValue;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
@@ -51,6 +55,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -139,6 +144,54 @@ class SecureClusterTest {
             socket.send(KafkaRequests.metadata(TOPIC), 12);
             assertThat(socket.awaitClosed()).isZero();
         }
+    }
+
+    @Test
+    void coordinatorsStoreWhichPrincipalTheirStateCountsAgainst() throws IOException {
+        Function<String, Map<String, Object>> inGroup = group ->
+                asAdmin(Map.of("group.id", group, "enable.auto.commit", "false", "auto.offset.reset", "earliest"));
+        try (var consumer = new Consumer(inGroup.apply("native"));
+                var kafka = new KafkaConsumer<>(
+                        inGroup.apply("classic"), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+                var worker = new QueueConsumer(asAdmin(Map.of("group.id", "share")));
+                var producer = new Producer(asAdmin(Map.of("transactional.id", "owned")))) {
+            consumer.subscribe(List.of(TOPIC));
+            kafka.subscribe(List.of(TOPIC));
+            worker.subscribe(List.of(TOPIC));
+            assertThat(consumer.poll(Duration.ofMinutes(1))).isNotEmpty();
+            assertThat(kafka.poll(Duration.ofMinutes(1))).isNotEmpty();
+            assertThat(worker.poll(Duration.ofMinutes(1))).isNotEmpty();
+            producer.initTransactions();
+        }
+
+        Set<String> owned = new HashSet<>();
+        for (ConsumerRecord record : readAll("__consumer_offsets")) {
+            owned.add(GroupRecordKey.parseFrom(record.key()).getOwner().getGroup());
+        }
+        assertThat(owned).contains("native", "classic", "share");
+        assertThat(TransactionalIdValue.parseFrom(
+                                readAll("__transaction_state").get(0).value())
+                        .getOwner())
+                .isNotZero();
+    }
+
+    private static Map<String, Object> asAdmin(Map<String, String> settings) {
+        Map<String, Object> config = new HashMap<>(CLUSTER.as("admin").config(CLUSTER.client()));
+        config.putAll(settings);
+        return config;
+    }
+
+    private static List<ConsumerRecord> readAll(String topic) {
+        var partition = new TopicPartition(topic, 0);
+        List<ConsumerRecord> records = new ArrayList<>();
+        try (var consumer = new Consumer(asAdmin(Map.of("auto.offset.reset", "earliest")))) {
+            consumer.assign(List.of(partition));
+            long end = consumer.endOffsets(List.of(partition)).get(partition);
+            while (consumer.position(partition) < end) {
+                records.addAll(consumer.poll(TlsClient.TIMEOUT));
+            }
+        }
+        return records;
     }
 
     @Test
