@@ -215,6 +215,8 @@ public final class Broker {
         // The gateway resends those calls until the controller counts as lost.
         base.calls.failOnCutOff(
                 base.ports.metadataLoop(), id -> isolation.isControllerLost() && isolation.isCutOffFrom(id));
+        base.incarnation.attachCutOff(
+                () -> services.cutOff.isCutOff() && (!isolation.isControllerSilent() || isolation.isFailoverWindow()));
         // After a session timeout, the local leaders decide for themselves what they can serve (R13).
         int self = base.config.nodeId();
         services.cutOff.start(() -> {

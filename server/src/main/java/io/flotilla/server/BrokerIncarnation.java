@@ -5,12 +5,14 @@ import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.membership.registration.BrokerLifecycle;
 import io.flotilla.broker.replication.isr.LastContactTimes;
 import io.flotilla.broker.request.rpc.replication.ReplicaStreams;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Late-bound access to the broker's lifecycle and replica streams, for components built before them. Thread-safe. */
 final class BrokerIncarnation implements LastContactTimes, MetadataListener {
     private volatile @Nullable BrokerLifecycle lifecycle;
     private volatile @Nullable ReplicaStreams streams;
+    private volatile BooleanSupplier cutOff = () -> false;
 
     void attach(BrokerLifecycle attached) {
         lifecycle = attached;
@@ -18,6 +20,10 @@ final class BrokerIncarnation implements LastContactTimes, MetadataListener {
 
     void attach(ReplicaStreams attached) {
         streams = attached;
+    }
+
+    void attachCutOff(BooleanSupplier attached) {
+        cutOff = attached;
     }
 
     /** The broker epoch, or -1 before registration. */
@@ -50,6 +56,11 @@ final class BrokerIncarnation implements LastContactTimes, MetadataListener {
     public long confirmedGeneration() {
         BrokerLifecycle attached = lifecycle;
         return attached == null ? UNCONFIRMED : attached.confirmedGeneration();
+    }
+
+    @Override
+    public boolean isCutOff() {
+        return cutOff.getAsBoolean();
     }
 
     @Override

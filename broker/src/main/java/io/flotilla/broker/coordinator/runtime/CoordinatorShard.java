@@ -186,9 +186,16 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         return ConfirmedCallback.of(callback, log, loop, errors);
     }
 
-    /** Runs the action on the loop if this leader has lost contact with the cluster (R13). Contacts no other node. */
+    /**
+     * Runs the action on the loop if this leader has lost contact with the cluster (R13). Contacts no other node. On a
+     * broker that is cut off, the action runs at once, so that it precedes the response to the caller's request.
+     */
     public void ifIsolated(Consumer<FlotillaError> action) {
-        log.ifIsolated(error -> loop.execute(() -> action.accept(errors.unconfirmed(error))));
+        log.checkCutOff()
+                .map(errors::unconfirmed)
+                .ifPresentOrElse(
+                        action,
+                        () -> log.ifIsolated(error -> loop.execute(() -> action.accept(errors.unconfirmed(error)))));
     }
 
     private <R> void enqueue(CoordinatorResult<R> result, ResultCallback<R> callback) {

@@ -108,6 +108,11 @@ public final class PartitionShardLog implements ShardLog {
     }
 
     @Override
+    public Optional<FlotillaError> checkCutOff() {
+        return partition.get().flatMap(Partition::checkCutOff);
+    }
+
+    @Override
     public void ifIsolated(Consumer<FlotillaError> action) {
         partition.get().ifPresent(found -> found.ifIsolated(action));
     }

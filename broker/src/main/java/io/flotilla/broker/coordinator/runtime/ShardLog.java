@@ -38,6 +38,9 @@ public interface ShardLog {
     /** Runs the action only if the leader has lost contact with the cluster (R13). Contacts no other node. */
     void ifIsolated(Consumer<FlotillaError> action);
 
+    /** The same error, as soon as the broker is cut off from followers that can replace this leader. */
+    Optional<FlotillaError> checkCutOff();
+
     /**
      * Reads committed batches, without verifying their checksums. Returns none if none are committed within a short
      * wait.

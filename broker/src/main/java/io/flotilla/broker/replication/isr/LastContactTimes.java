@@ -18,4 +18,9 @@ public interface LastContactTimes {
     default long confirmedGeneration() {
         return 0;
     }
+
+    /** Whether no node has reached this broker since about the probe timeout, up to the end of the failover window. */
+    default boolean isCutOff() {
+        return false;
+    }
 }

@@ -224,6 +224,14 @@ public final class Partition implements FollowerPartition {
                 .map(context.errors()::notEnoughReplicas);
     }
 
+    /** The error of an isolated leader, if this one is cut off from followers that can replace it. Any thread. */
+    public Optional<FlotillaError> checkCutOff() {
+        return Optional.ofNullable(committedAsLeader)
+                .filter(committed -> committed.isr().size() > 1
+                        && context.services().contacts().isCutOff())
+                .map(committed -> context.errors().isolated());
+    }
+
     /** The leader's state; empty in other roles. Loop thread only. */
     public Optional<LeaderState> leaderState() {
         return role instanceof LeaderReplica leader ? Optional.of(leader.state()) : Optional.empty();

@@ -214,6 +214,11 @@ public final class ScriptedLog implements ShardLog {
     }
 
     @Override
+    public Optional<FlotillaError> checkCutOff() {
+        return Optional.empty();
+    }
+
+    @Override
     public void ifIsolated(Consumer<FlotillaError> action) {
         if (isolationDetected) {
             action.accept(FlotillaError.notApplied(ErrorCode.NOT_LEADER_OR_FOLLOWER, "isolated"));

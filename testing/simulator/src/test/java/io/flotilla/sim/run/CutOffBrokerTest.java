@@ -5,11 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.proto.v1.AcknowledgeRequest;
+import io.flotilla.proto.v1.GroupsServiceGrpc;
+import io.flotilla.proto.v1.JoinHeartbeat;
+import io.flotilla.proto.v1.JoinRequest;
+import io.flotilla.proto.v1.JoinResponse;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.sim.node.Node;
+import io.flotilla.sim.rpc.StubClient;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -69,6 +76,43 @@ class CutOffBrokerTest {
         fixture.runUntil(DETECTION, message::isDone);
 
         assertThat(message.getNow("pending")).contains("retry on another broker");
+    }
+
+    /** A member counts its session from its last accepted heartbeat, and the next coordinator from its election. */
+    @Test
+    void coordinatorAcceptsNoHeartbeat() {
+        int coordinator = fixture.topic(InternalTopics.CONSUMER_OFFSETS)
+                .orElseThrow()
+                .partitions()
+                .get(0)
+                .leader();
+        List<JoinResponse> responses = new ArrayList<>();
+        var ended = new CompletableFuture<Optional<FlotillaError>>();
+        var member = new StubClient(
+                        fixture.cluster.env().network().wire(),
+                        List.of(Node.clientEndpoint(coordinator)),
+                        101,
+                        "member")
+                .call(GroupsServiceGrpc.getJoinMethod(), "member", responses::add, ended::complete);
+        var hello = JoinRequest.newBuilder();
+        hello.getHelloBuilder()
+                .setGroup("billing")
+                .setMemberId("m")
+                .getSubscriptionBuilder()
+                .addTopics(QUEUE);
+        member.send(hello.build());
+        fixture.run(Duration.ofSeconds(1));
+        assertThat(responses).isNotEmpty().allMatch(JoinResponse::hasAssignment);
+
+        fixture.cutOff(coordinator);
+        fixture.run(DETECTION);
+        member.send(JoinRequest.newBuilder()
+                .setHeartbeat(JoinHeartbeat.getDefaultInstance())
+                .build());
+        fixture.run(Duration.ofMillis(100));
+
+        assertThat(responses).noneMatch(JoinResponse::hasHeartbeat);
+        assertThat(ended).isDone();
     }
 
     @Test
