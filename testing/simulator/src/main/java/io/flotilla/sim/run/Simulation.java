@@ -165,6 +165,9 @@ public final class Simulation {
     }
 
     private void addLoads() {
+        if (!workload.isDense() && !workload.transactional()) {
+            clients.addLeaderAcks(cluster);
+        }
         clients.mirror().ifPresent(load -> predicates.add(load.invariant()));
         clients.kv().ifPresent(kv -> predicates.add(0, kv));
         if (workload.remote()) {

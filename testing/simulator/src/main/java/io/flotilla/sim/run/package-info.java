@@ -9,6 +9,7 @@
  *   <li>A quarter of the ordinary seeds have {@code StreamService} clients.
  *   <li>Another quarter ({@code --transactions}) have transactional applications. They add an isolated coordinator, a
  *       disk restored from an older copy, and a leader that dies with an unreplicated coordinator record or marker.
+ *   <li>The ordinary seeds without transactions have producers with {@code acks=1}.
  *   <li>Seeds from 1,000,000 ({@code --queues}) have one or two share groups, and add a cut-off coordinator or leader.
  *       A third have transactions, and in two thirds leaders must park records. They do not reset, delete or redrive a
  *       group, and leave out Kafka's wire format and membership.
