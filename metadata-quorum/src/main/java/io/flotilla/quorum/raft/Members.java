@@ -40,7 +40,7 @@ final class Members {
             members.put(node.id(), follower.progress(node, false, commits.getOrDefault(id, UNKNOWN), silenceMs));
         });
         if (division.getInfo().isLeader()) {
-            followers.put(self, new Follower("", division.getRaftLog().getNextIndex() - 1, 0));
+            followers.put(self, new Follower("", lastIndex(division), 0));
         }
         for (RaftPeer peer : division.getRaftConf().getCurrentPeers()) {
             String id = peer.getId().toString();
@@ -49,6 +49,14 @@ final class Members {
             members.put(voter.id(), follower.progress(voter, true, commits.getOrDefault(id, UNKNOWN), silenceMs));
         }
         return List.copyOf(members.values());
+    }
+
+    private static long lastIndex(RaftServer.Division division) {
+        try {
+            return division.getRaftLog().getNextIndex() - 1;
+        } catch (IllegalStateException closed) { // Ratis still calls a closed division the leader
+            return UNKNOWN;
+        }
     }
 
     private record Follower(String endpoint, long matchIndex, long lastContactMs) {

@@ -31,6 +31,18 @@ class SuspendedVoterTest {
         }
     }
 
+    /** Health checks and metrics race with a close, and must not turn it into an uncaught exception. */
+    @Test
+    void closedLeaderStillReportsItsStatus(@TempDir Path directory) throws IOException {
+        try (Quorum quorum = Quorum.of(1, directory)) {
+            Member leader = quorum.leader();
+            quorum.stop(leader);
+
+            assertThat(leader.raft().status().voters()).hasSize(1);
+            assertThat(leader.raft().isReady()).isFalse();
+        }
+    }
+
     @SuppressWarnings("unchecked") // the declared type of the last field
     private static CheckedConsumer<TimeDuration, IOException> pauseHandler(Member voter) throws Exception {
         Object owner = voter.raft();
