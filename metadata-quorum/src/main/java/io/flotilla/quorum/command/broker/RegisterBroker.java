@@ -47,7 +47,7 @@ public final class RegisterBroker {
         if (previous.isPresent() && previous.get().incarnation().equals(incarnation)) {
             return Decision.response(response(previous.get().epoch()));
         }
-        Optional<FlotillaError> staleMetadata = staleMetadata(image, previous, request);
+        Optional<FlotillaError> staleMetadata = staleMetadata(image, request);
         if (staleMetadata.isPresent()) {
             return Decision.reject(staleMetadata.get());
         }
@@ -112,36 +112,22 @@ public final class RegisterBroker {
 
     /**
      * Rejects a broker whose logs are newer than this metadata, for example after a restore from a backup: the
-     * controller would reuse producer ids and epochs. Comparing revisions is not enough, since fencing brokers advances
-     * the restored revision too. An unknown broker epoch is accepted if it predates the last lost-majority recovery.
+     * controller would reuse producer ids and epochs.
      */
-    private static Optional<FlotillaError> staleMetadata(
-            MetadataImage image, Optional<BrokerRegistration> previous, RegisterBrokerRequest request) {
+    private static Optional<FlotillaError> staleMetadata(MetadataImage image, RegisterBrokerRequest request) {
         if (image.featureLevel() < FeatureRange.KAFKA_PARITY) {
             return Optional.empty();
         }
-        long epoch = request.getPreviousBrokerEpoch();
-        String lacking;
-        if (request.getPreviousRevision() > image.revision()) {
-            lacking = "revision " + request.getPreviousRevision();
-        } else if (request.getPreviousNextProducerId() > image.nextProducerId()) {
-            lacking = "producer ids up to " + (request.getPreviousNextProducerId() - 1);
-        } else if (epoch
-                        > previous.map(BrokerRegistration::epoch)
-                                .or(() -> BrokerMark.UNREGISTERED.of(image, request.getBrokerId()))
-                                .orElse(0L)
-                && MetadataImage.recoveriesBefore(epoch) >= MetadataImage.recoveriesBefore(image.revision())) {
-            lacking = "broker epoch " + epoch;
-        } else {
-            return Optional.empty();
-        }
-        return refused(
+        Optional<String> missing = BrokerPosition.of(request).missingFrom(image);
+        return missing.flatMap(lacking -> refused(
                 ErrorCode.INVALID_REQUEST,
-                "the logs of broker " + request.getBrokerId() + " are newer than the controller's metadata (revision "
-                        + image.revision() + "), which lacks " + lacking + ". If the metadata directory was restored"
+                "the logs of broker " + request.getBrokerId()
+                        + " are newer than the controller's metadata (revision "
+                        + image.revision() + "), which lacks " + lacking
+                        + ". If the metadata directory was restored"
                         + " or emptied, stop the controller and run flotilla metadata-quorum recover on it"
                         + " (docs/operate/recovery.md, \"Restore the metadata from a copy\"). Otherwise check that"
-                        + " log.dirs belongs to this cluster");
+                        + " log.dirs belongs to this cluster"));
     }
 
     /**
