@@ -12,6 +12,7 @@ import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.GrpcRelay;
 import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
+import io.flotilla.broker.peer.controller.GrpcFeatureCheck;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.replication.verification.ScrubVerifier;
@@ -87,7 +88,11 @@ public final class BrokerContext {
         this.peers = new GrpcPeerClient(channels, image, clock);
         this.producerIds = new ProducerIds(ports.control(), controller, incarnation::epoch);
         this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
-        this.forwarder = new GrpcControllerForwarder(ports.control(), clock, controller);
+        this.forwarder = new GrpcControllerForwarder(
+                ports.control(),
+                clock,
+                controller,
+                new GrpcFeatureCheck(config.clusterId(), voters, image, ports.channels()));
         this.statics = new StaticConfigs(config);
         this.applied = new AppliedMetadata(ports.metadataLoop(), List.of(), statics.forBroker());
         this.revisions = new RevisionWaiter(applied, ports.metadataLoop(), clock);

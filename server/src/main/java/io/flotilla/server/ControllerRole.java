@@ -264,6 +264,7 @@ final class ControllerRole implements AutoCloseable {
                         member,
                         hints,
                         new GrpcIntroduceClient(security::openChannel, config.clusterId(), config.nodeId()),
+                        () -> metadata.image().featureLevel(),
                         feed::controllerChanged),
                 request -> staleCheck.onHaltRequest(member, metadata, request));
     }

@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
@@ -86,6 +87,7 @@ record NewClusterCheck(NodeConfig config, QuorumDiscovery discovery, NodeSecurit
         IntroduceResponse empty = IntroduceResponse.newBuilder()
                 .setClusterId(config.clusterId())
                 .setNodeId(config.nodeId())
+                .setFeatureLevelMax(FeatureRange.CURRENT.max())
                 .addAllVoters(config.quorum().voters().keySet())
                 .build();
         try {

@@ -3,6 +3,7 @@ package io.flotilla.quorum.rpc;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
@@ -51,6 +52,7 @@ public final class IntroduceHandler {
                 .setNodeId(self.nodeId())
                 .setRaftEndpoint(self.raftEndpoint().toString())
                 .setQuorumId(self.quorumId().toString())
+                .setFeatureLevelMax(FeatureRange.CURRENT.max())
                 .setRevision(image.revision())
                 .setFounded(image.bootstrapped())
                 .setRemembering(!image.bootstrapped() && hasLog.getAsBoolean())

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,9 +32,13 @@ public final class QuorumChanges {
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
     private static final long RESPONSE_TIMEOUT_MS = 1_500;
 
+    /** The highest level of the versions that do not report theirs. */
+    private static final int UNREPORTED_LEVEL_MAX = 15;
+
     private final MetadataRaft raft;
     private final ControllerHints hints;
     private final IntroduceClient introduceClient;
+    private final IntSupplier featureLevel;
     private final Runnable onChange;
     private @Nullable Running running;
 
@@ -67,7 +72,13 @@ public final class QuorumChanges {
     }
 
     /** @param onChange called when a change has ended, before the next can start */
-    public QuorumChanges(MetadataRaft raft, ControllerHints hints, IntroduceClient introduceClient, Runnable onChange) {
+    public QuorumChanges(
+            MetadataRaft raft,
+            ControllerHints hints,
+            IntroduceClient introduceClient,
+            IntSupplier featureLevel,
+            Runnable onChange) {
+        this.featureLevel = featureLevel;
         this.onChange = onChange;
         this.raft = raft;
         this.hints = hints;
@@ -109,6 +120,10 @@ public final class QuorumChanges {
             throw refused("node " + node + " already lists itself among the voters " + identity.getVotersList()
                     + ": it bootstrapped its own quorum, or was removed and kept its log. Stop it, empty its"
                     + " metadata directory, and restart it without controller.quorum.voters");
+        }
+        if (featureLevel.getAsInt() > Math.max(UNREPORTED_LEVEL_MAX, identity.getFeatureLevelMax())) {
+            throw refused("node " + node + " does not support the cluster's feature level, " + featureLevel.getAsInt()
+                    + "; upgrade it first");
         }
         return Voter.parse(node + "@" + identity.getRaftEndpoint());
     }

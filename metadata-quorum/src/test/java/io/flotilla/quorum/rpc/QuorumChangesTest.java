@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
@@ -96,6 +97,7 @@ class QuorumChangesTest {
                 raft,
                 new ControllerHints(Map.of(), () -> MetadataImage.EMPTY, raft::leader),
                 node -> joiningNode,
+                FeatureRange.CURRENT::max,
                 () -> {});
     }
 
@@ -168,6 +170,15 @@ class QuorumChangesTest {
         assertThat(raft.status().term()).isEqualTo(term);
     }
 
+    @Test
+    void addedNodeMustSupportTheFeatureLevel() {
+        joiningNode.complete(introduction(2, raft.quorumId()).toBuilder()
+                .clearFeatureLevelMax()
+                .build());
+
+        assertThat(rejection(changes.add(2, "127.0.0.1:9", FIRST)).message()).contains("feature level", "upgrade it");
+    }
+
     /** Otherwise an operator who fixed the cause would keep getting the old error. */
     @Test
     void newRequestIdDoesNotGetTheErrorOfAnEarlierAttempt() {
@@ -207,6 +218,7 @@ class QuorumChangesTest {
         return IntroduceResponse.newBuilder()
                 .setClusterId("c1")
                 .setNodeId(node)
+                .setFeatureLevelMax(FeatureRange.CURRENT.max())
                 .setRaftEndpoint("127.0.0.1:1")
                 .setQuorumId(quorum.toString())
                 .build();

@@ -73,7 +73,7 @@ public final class KnownVoters {
     }
 
     /** The nodes to ask for metadata once none of the {@link #candidates} responds. */
-    synchronized List<Endpoint> withBootstrap() {
+    public synchronized List<Endpoint> withBootstrap() {
         return Stream.concat(localFirst(Stream.concat(listeners(), bootstrap.stream())), Stream.ofNullable(local))
                 .distinct()
                 .toList();

@@ -46,6 +46,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /** Forwards over gRPC, following controller failovers. Any thread may call; attempts run on the loop. */
 public final class GrpcControllerForwarder implements ControllerForwarder {
@@ -58,8 +59,23 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
     private final ControlLoop loop;
     private final Clock clock;
     private final GrpcControllerClient controller;
+    private final FeatureCheck features;
 
+    /** Runs before a feature upgrade is forwarded. */
+    public interface FeatureCheck {
+        /** Completes with the reason to refuse the level, if any. Level 0 asks for the highest. */
+        CompletionStage<Optional<FlotillaError>> run(
+                int level, Supplier<CompletionStage<DescribeQuorumResponse>> quorum);
+    }
+
+    /** Forwards feature upgrades unchecked. */
     public GrpcControllerForwarder(ControlLoop loop, Clock clock, GrpcControllerClient controller) {
+        this(loop, clock, controller, (level, quorum) -> CompletableFuture.completedFuture(Optional.empty()));
+    }
+
+    public GrpcControllerForwarder(
+            ControlLoop loop, Clock clock, GrpcControllerClient controller, FeatureCheck features) {
+        this.features = features;
         this.loop = loop;
         this.clock = clock;
         this.controller = controller;
@@ -130,6 +146,16 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
 
     @Override
     public CompletionStage<AdministrativeResult> administer(AdministrativeOperation operation, CallContext caller) {
+        if (!operation.hasUpdateFeatures()) {
+            return submit(operation, caller);
+        }
+        return features.run(operation.getUpdateFeatures().getLevel(), () -> describeQuorum(caller))
+                .thenCompose(refusal -> refusal.isPresent()
+                        ? CompletableFuture.failedFuture(refusal.get().exception())
+                        : submit(operation, caller));
+    }
+
+    private CompletionStage<AdministrativeResult> submit(AdministrativeOperation operation, CallContext caller) {
         var envelope = AdministerRequest.newBuilder()
                 .setContext(message(caller))
                 .setOperation(operation)

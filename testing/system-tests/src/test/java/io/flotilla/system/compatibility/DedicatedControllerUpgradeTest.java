@@ -1,0 +1,58 @@
+package io.flotilla.system.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.client.QuorumAdmin.Patience;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.system.support.Release;
+import io.flotilla.system.support.TestCluster;
+import io.flotilla.testkit.internal.Await;
+import java.time.Duration;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The broker (node 4) is upgraded before the controller-only nodes, whose release checks no voter. */
+@Tag("process")
+class DedicatedControllerUpgradeTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    @RegisterExtension
+    static final TestCluster CLUSTER = TestCluster.ofRoles(3, 1).running(Release.FOURTH);
+
+    @Test
+    void featureLevelIsRaisedOnlyOnceEveryControllerSupportsIt() {
+        int released = CLUSTER.admin().describeFeatures().level();
+        CLUSTER.upgrade(4);
+
+        assertRefused("controller 1 is older than 0.5.0");
+        assertThat(CLUSTER.admin().upgradeFeatures(released)).isEqualTo(released);
+
+        CLUSTER.upgrade(1);
+        CLUSTER.upgrade(2);
+        CLUSTER.awaitVotersInSync();
+        CLUSTER.node(3).stop();
+        assertRefused("controller 3 responds at none");
+
+        Await.until(
+                "node 3 is removed",
+                TIMEOUT,
+                () -> !CLUSTER.admin()
+                        .quorum()
+                        .removeController(3, Patience.of(TIMEOUT))
+                        .voters()
+                        .contains(3));
+        Await.until(
+                "the level is raised", TIMEOUT, () -> CLUSTER.admin().upgradeFeatures(0) == FeatureRange.CURRENT.max());
+    }
+
+    /** Retries, because a slow node gives another reason. */
+    private static void assertRefused(String reason) {
+        Awaitility.await()
+                .atMost(TIMEOUT)
+                .untilAsserted(() -> assertThatThrownBy(() -> CLUSTER.admin().upgradeFeatures(0))
+                        .hasMessageContainingAll("FEATURE_UPDATE_FAILED", reason));
+    }
+}
