@@ -18,8 +18,8 @@ public record Bootstrap(String servers) {
     /** Outlasts the downtime of any operation. */
     static final Duration OUTAGE = Duration.ofMinutes(5);
 
-    /** For a cluster that is up. */
-    static final Duration TIMEOUT = Duration.ofSeconds(90);
+    /** For a cluster that is up. A restored group may first wait for the sessions of former members to expire. */
+    static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     Map<String, Object> config(Map<String, ?> more) {
         Map<String, Object> config = new HashMap<>(more);
