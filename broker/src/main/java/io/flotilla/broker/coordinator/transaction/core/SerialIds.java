@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
 import java.util.Comparator;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
@@ -15,17 +16,24 @@ import org.jspecify.annotations.Nullable;
  * commit supersedes a commit, because a restored job repeats those of its last checkpoint. One thread.
  */
 final class SerialIds {
-    private static final Pattern SUFFIX = Pattern.compile("-\\d{1,5}-(\\d{1,18})\\z");
+    private static final Pattern SUFFIX = Pattern.compile("-(\\d{1,5})-(\\d{1,18})\\z");
 
-    private record Position(String series, boolean committed, long number) {}
+    private record Job(long owner, String prefix) {
+        static final Comparator<Job> ORDER =
+                Comparator.comparingLong(Job::owner).thenComparing(Job::prefix);
+    }
+
+    private record Position(Job job, int subtask, boolean committed, long number) {}
 
     /** The serial ids that are not superseded. */
     private final NavigableMap<Position, TransactionalIdState> latest =
-            new TreeMap<>(Comparator.comparing(Position::series)
+            new TreeMap<>(Comparator.comparing(Position::job, Job.ORDER)
+                    .thenComparingInt(Position::subtask)
                     .thenComparing(Position::committed)
                     .thenComparingLong(Position::number));
 
-    private final NavigableSet<TransactionalIdState> superseded = new TreeSet<>(TransactionalIdState.OLDEST_FIRST);
+    /** Has no empty set. */
+    private final Map<Job, NavigableSet<TransactionalIdState>> superseded = new TreeMap<>(Job.ORDER);
 
     /** @param state of an id that has become idle */
     void add(TransactionalIdState state) {
@@ -34,26 +42,29 @@ final class SerialIds {
             return;
         }
         long startMs = state.latest().map(Transaction::startMs).orElse(state.updatedMs());
-        var earlier = latest.subMap(new Position(position.series(), position.committed(), 0), true, position, false);
+        var first = new Position(position.job(), position.subtask(), position.committed(), 0);
+        var earlier = latest.subMap(first, true, position, false);
         while (!earlier.isEmpty() && earlier.firstEntry().getValue().updatedMs() < startMs) {
-            superseded.add(earlier.pollFirstEntry().getValue());
+            superseded
+                    .computeIfAbsent(position.job(), job -> new TreeSet<>(TransactionalIdState.OLDEST_FIRST))
+                    .add(earlier.pollFirstEntry().getValue());
         }
         latest.put(position, state);
     }
 
     void remove(TransactionalIdState state) {
         Position position = positionOf(state);
-        if (position != null && !superseded.remove(state)) {
-            latest.remove(position, state);
+        if (position != null && !latest.remove(position, state)) {
+            superseded.computeIfPresent(position.job(), (job, ids) -> ids.remove(state) && ids.isEmpty() ? null : ids);
         }
     }
 
-    /** The oldest superseded id, unless it was updated after the given time. */
+    /** The oldest superseded id of the new id's job, if that has more than {@code kept}. */
     @Nullable
-    String supersededSince(long timeMs) {
-        return superseded.isEmpty() || superseded.first().updatedMs() > timeMs
-                ? null
-                : superseded.first().id();
+    TransactionalIdState oldestSuperseded(long owner, String newId, int kept) {
+        Position position = parse(owner, newId, false);
+        NavigableSet<TransactionalIdState> ids = position == null ? null : superseded.get(position.job());
+        return ids == null || ids.size() <= kept ? null : ids.first();
     }
 
     /** Null for an id that has another form, has had several transactions, or fences requests by its state. */
@@ -61,12 +72,17 @@ final class SerialIds {
         if (state.nextNumber() > 2 || state.sequence() != null || state.lockToken() != 0) {
             return null;
         }
-        Matcher suffix = SUFFIX.matcher(state.id());
+        return parse(state.owner(), state.id(), state.phase() == TransactionalIdState.Phase.COMPLETE_COMMIT);
+    }
+
+    private static @Nullable Position parse(long owner, String id, boolean committed) {
+        Matcher suffix = SUFFIX.matcher(id);
         return suffix.find()
                 ? new Position(
-                        state.id().substring(0, suffix.start(1)),
-                        state.phase() == TransactionalIdState.Phase.COMPLETE_COMMIT,
-                        Long.parseLong(suffix.group(1)))
+                        new Job(owner, id.substring(0, suffix.start())),
+                        Integer.parseInt(suffix.group(1)),
+                        committed,
+                        Long.parseLong(suffix.group(2)))
                 : null;
     }
 }

@@ -38,6 +38,9 @@ public final class TransactionCore {
 
     private static final long COMPLETION_DELAY_MS = 1_000;
 
+    /** How many superseded ids a new one deletes at most. More than one, so that a job can shrink. */
+    private static final int REPLACED_IDS_MAX = 16;
+
     private final TransactionSettings settings;
     private final TransactionQuota quota;
     private final TransactionalIds ids;
@@ -200,7 +203,11 @@ public final class TransactionCore {
 
     private Optional<FlotillaError> create(
             String id, int timeoutMs, long producerId, long lockToken, long owner, EventTime now) {
-        while (!quota.admitsId(owner, id)) {
+        int replaced = 0;
+        while (replaced < REPLACED_IDS_MAX && expire(ids.replacedBy(owner, id, now.expiryMs()))) {
+            replaced++;
+        }
+        while (replaced == 0 && !quota.admitsId(owner, id)) {
             if (!expireEarly(other -> other == owner || quota.isExceededBy(other), now)) {
                 return Optional.of(quota.exceeded());
             }
@@ -472,10 +479,9 @@ public final class TransactionCore {
         return ids.accept(ids.size());
     }
 
-    /** Deletes a superseded id, or else a long idle one of the selected owners. Returns whether there was one. */
+    /** Deletes a long idle id of the selected owners. Returns whether there was one. */
     private boolean expireEarly(LongPredicate owners, EventTime now) {
-        return expire(ids.superseded(now.expiryMs()))
-                || expire(ids.idleSince(now.expiryMs() - TransactionSettings.EARLY_EXPIRATION_MS, owners));
+        return expire(ids.idleSince(now.expiryMs() - TransactionSettings.EARLY_EXPIRATION_MS, owners));
     }
 
     /** Deletes the id, and returns whether there was one. */

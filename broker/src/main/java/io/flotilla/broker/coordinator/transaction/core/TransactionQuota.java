@@ -54,8 +54,12 @@ public final class TransactionQuota {
     /**
      * How long {@link SerialIds superseded ids} stay: a minute while a sixteenth of the limit is free, and twice as
      * long for each further 128th. All shards thus delete down to a similar age, and leave room for each other.
+     * Unlimited for an owner that may still take an eighth of the limit, if only from the reserve.
      */
-    long supersededRetentionMs() {
+    long supersededRetentionMs(long owner) {
+        if (usage.admits(owner, limitBytes / 8)) {
+            return Long.MAX_VALUE;
+        }
         long doublings = (limitBytes - usedBytes()) / Math.max(1, limitBytes / 128) - 8;
         return SUPERSEDED_RETENTION_MS_MIN << Math.max(0, Math.min(30, doublings));
     }

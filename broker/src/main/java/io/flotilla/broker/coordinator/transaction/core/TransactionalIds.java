@@ -19,6 +19,11 @@ final class TransactionalIds {
     private static final int DECISION_RECORDS_MAX = 1_000;
     private static final int DECISION_BYTES_MAX = 4 << 20;
 
+    /** A pool's live ids can look superseded, so each job keeps this many, or this fraction of the shard's ids. */
+    private static final int SUPERSEDED_KEPT_MIN = 16;
+
+    private static final int SUPERSEDED_KEPT_DIVISOR = 64;
+
     private final TransactionQuota quota;
     private final Map<String, TransactionalIdState> byId = new TreeMap<>();
     /** Has each id's current producer id, and that of its ended transaction. */
@@ -74,10 +79,12 @@ final class TransactionalIds {
                 .orElse(null);
     }
 
-    /** A superseded id that the quota no longer has room for. */
+    /** A superseded id of the new id's job that their owner no longer has room for. */
     @Nullable
-    String superseded(long nowMs) {
-        return serial.supersededSince(nowMs - quota.supersededRetentionMs());
+    String replacedBy(long owner, String newId, long nowMs) {
+        int kept = Math.max(SUPERSEDED_KEPT_MIN, size() / SUPERSEDED_KEPT_DIVISOR);
+        TransactionalIdState oldest = serial.oldestSuperseded(owner, newId, kept);
+        return oldest != null && nowMs - oldest.updatedMs() >= quota.supersededRetentionMs(owner) ? oldest.id() : null;
     }
 
     /** Changes or deletes an id's state in memory only. */

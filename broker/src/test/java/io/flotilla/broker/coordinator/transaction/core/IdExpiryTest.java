@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which transactional ids expire when the shards of a broker fill their quota of about 1,500 ids. */
@@ -27,6 +28,8 @@ class IdExpiryTest {
     private long nowMs = HOUR_MS;
     private long spareId;
     private long owner = 1;
+    private int subtasks = 4;
+    private long checkpointIntervalMs = 1_000;
 
     private final class Shard {
         final List<CoordinatorRecord> log = new ArrayList<>();
@@ -103,6 +106,69 @@ class IdExpiryTest {
         assertThat(quota.usedBytes()).isLessThanOrEqualTo(quota.limitBytes());
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, true", "1, false", "2, true", "2, false"})
+    void poolKeepsItsIdsAsItGrowsBesideABusyJob(long jobOwner, boolean writes) {
+        for (int number = 0; number < 40; number++) {
+            owner = 1;
+            ProducerIdAndEpoch producer = init("tx-1-" + number).value();
+            if (writes) {
+                commit("tx-1-" + number, producer);
+            }
+            owner = jobOwner;
+            runJob("sink", 20 * number + 1, 20 * number + 20, true);
+        }
+
+        assertThat(IntStream.range(0, 40)).allMatch(number -> exists("tx-1-" + number));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"random", "tx-1-"})
+    void principalThatFillsTheQuotaExpiresNoSerialIdOfAnother(String prefix) {
+        IntStream.range(0, 100).forEach(number -> after(1).init("tx-1-" + number));
+        owner = 2;
+        IntStream.range(1_000, 3_000).forEach(number -> after(1).init(prefix + number));
+        after(HOUR_MS / 2).init(prefix + 3_000);
+        owner = 1;
+        init("tx-1-100");
+
+        assertThat(IntStream.rangeClosed(0, 100)).allMatch(number -> exists("tx-1-" + number));
+    }
+
+    @Test
+    void jobWithHighParallelismOutlivesTheQuota() {
+        subtasks = 200;
+        checkpointIntervalMs = 30_000;
+
+        runJob("sink", 1, 60, true);
+
+        assertThat(quota.usedBytes()).isLessThan(quota.limitBytes());
+        assertThat(IntStream.range(0, subtasks)).allMatch(subtask -> exists("sink-" + subtask + "-60"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 10})
+    void jobsShareTheQuota(int principals) {
+        for (int checkpoint = 1; checkpoint <= 150; checkpoint++) {
+            for (int job = 0; job < 10; job++) {
+                owner = 1 + job % principals;
+                runJob("sink" + job, checkpoint, checkpoint, true);
+            }
+        }
+
+        assertThat(IntStream.range(0, 10)).allMatch(job -> exists("sink" + job + "-0-145"));
+    }
+
+    @Test
+    void jobContinuesOnABrokerThatAFailoverHasOverfilled() {
+        runJob("sink", 1, 500, true);
+        quota.add(owner, quota.limitBytes() / 2);
+
+        runJob("sink", 501, 600, true);
+
+        assertThat(quota.usedBytes()).isLessThan(quota.limitBytes());
+    }
+
     @Test
     void oldCheckpointsStayWhileThereIsRoom() {
         runJob("sink", 1, 250, true);
@@ -110,11 +176,11 @@ class IdExpiryTest {
         assertThat(after(6 * 24 * HOUR_MS).exists("sink-0-1")).isTrue();
     }
 
-    /** Flink's sink with four subtasks and a checkpoint every second. Without records, it commits nothing. */
+    /** Flink's sink. Without records, it commits nothing. */
     private void runJob(String prefix, int first, int last, boolean writes) {
         for (int checkpoint = first; checkpoint <= last; checkpoint++) {
-            after(1_000);
-            for (int subtask = 0; subtask < 4; subtask++) {
+            after(checkpointIntervalMs);
+            for (int subtask = 0; subtask < subtasks; subtask++) {
                 String id = prefix + "-" + subtask + "-" + checkpoint;
                 TransactionDecision<ProducerIdAndEpoch> producer = init(id);
                 assertThat(producer.error()).as(id).isNull();
