@@ -59,6 +59,9 @@ public final class CleanedSegment {
     public void add(BatchView batch, @Nullable ByteBuffer entry) {
         if (entry == null) {
             replaceWithFiller(batch);
+        } else if (!batch.isFiller() && BatchView.at(entry, 0).isFiller()) {
+            changed = true;
+            replaceWithFiller(BatchView.at(entry, 0));
         } else {
             flushFiller();
             var left = BatchView.at(entry, 0);

@@ -128,6 +128,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: coordinators store which principal a group, transactional id or key counts against. */
     public static final int STATE_OWNERS = 16;
 
+    /** From this level on: the cleaner removes coordinators' tombstones early, and fillers hold their offsets. */
+    public static final int EARLY_TOMBSTONE_REMOVAL = 16;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

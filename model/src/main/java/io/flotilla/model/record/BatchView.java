@@ -170,7 +170,10 @@ public final class BatchView {
         return isFiller() && maxTimestampMs() >= 0;
     }
 
-    /** The offset of a transaction marker, or of the last one that a stored filler has replaced; otherwise -1. */
+    /**
+     * The offset of a transaction marker, or of the last one that a stored filler has replaced; otherwise -1. In a
+     * coordinator's log, tombstones that were removed early count as markers.
+     */
     public long lastMarkerOffset() {
         return isControl() ? baseOffset() : isFiller() ? baseTimestampMs() : -1;
     }

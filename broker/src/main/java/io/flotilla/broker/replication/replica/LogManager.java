@@ -267,6 +267,9 @@ public final class LogManager {
     }
 
     void enableFormats(int featureLevel) {
+        if (featureLevel >= FeatureRange.EARLY_TOMBSTONE_REMOVAL) {
+            directories.forEach(LogDirectory::enableEarlyTombstoneRemoval);
+        }
         if (featureLevel >= FeatureRange.COMPACTED_KAFKA_BATCHES) {
             directories.forEach(LogDirectory::enableCompactedKafkaBatches);
         }

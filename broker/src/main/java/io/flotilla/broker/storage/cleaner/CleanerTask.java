@@ -45,6 +45,7 @@ final class CleanerTask {
     private final CleanerThrottler throttler;
     private final DirectorySpace space;
     private final boolean keepEncoding;
+    private final boolean removesTombstonesEarly;
     private final long nowMs;
     private final long expiryMs;
 
@@ -81,6 +82,7 @@ final class CleanerTask {
         this.throttler = throttler;
         this.space = directory.space();
         this.keepEncoding = directory.cleanerKeepsEncoding();
+        this.removesTombstonesEarly = directory.removesTombstonesEarly();
         this.nowMs = clock.wallMs();
         this.expiryMs = clock.expiryMs();
     }
@@ -182,7 +184,7 @@ final class CleanerTask {
                         expiryMs,
                         rules.deleteRetentionMs(),
                         log.compaction().markerCleanupOffset(),
-                        log.compaction().tombstoneCleanupOffset()),
+                        removesTombstonesEarly ? log.compaction().tombstoneCleanupOffset() : 0),
                 retainedProducerBatches(segments),
                 keepEncoding);
         write(segments.stream().filter(segment -> segment.baseOffset() < end).toList(), filter);

@@ -41,7 +41,7 @@ final class CompactionFilter implements BatchFilter {
      * @param expiryMs tombstones whose delete horizon is at or before this time are removed
      * @param deleteRetentionMs added to {@code nowMs} to set a new delete horizon
      * @param markersEnd no replica needs the transaction markers below this offset
-     * @param tombstonesEnd the tombstones below this offset are removed before their delete horizon, if that is finite
+     * @param tombstonesEnd below this offset, a batch with only tombstones left does not wait for a finite horizon
      */
     record Scope(
             long start,
@@ -100,6 +100,7 @@ final class CompactionFilter implements BatchFilter {
         long horizonMs = pinned ? Long.MAX_VALUE : batch.deleteHorizonMs();
         var kept = new BitSet();
         boolean tombstones = false;
+        boolean values = false;
         int withoutKey = 0;
         var records = RecordReader.of(batch);
         for (int i = 0; records.next(); i++) {
@@ -107,17 +108,19 @@ final class CompactionFilter implements BatchFilter {
             withoutKey += key == null ? 1 : 0;
             boolean last = key != null && records.offset() >= scope.start && records.offset() >= latest.latest(key);
             boolean tombstone = records.value() == null;
-            if (last && !(tombstone && hasExpired(batch, horizonMs))) {
+            if (last && !(tombstone && isPast(horizonMs))) {
                 kept.set(i);
                 tombstones |= tombstone;
+                values |= !tombstone;
             }
         }
-        int count = kept.cardinality();
+        boolean early = tombstones && !values && mayGoEarly(batch, horizonMs);
+        int count = early ? 0 : kept.cardinality();
         recordsRead += batch.recordCount();
         recordsKept += count;
         keyless += withoutKey;
         if (count == 0) {
-            return emptied(batch);
+            return early ? markedFiller(batch) : emptied(batch);
         }
         long newHorizonMs = !tombstones
                 ? BatchRewrite.NO_HORIZON
@@ -149,9 +152,22 @@ final class CompactionFilter implements BatchFilter {
         }
     }
 
-    private boolean hasExpired(BatchView batch, long horizonMs) {
-        boolean obsolete = batch.nextOffset() <= scope.tombstonesEnd && horizonMs != Long.MAX_VALUE;
-        return horizonMs != BatchRewrite.NO_HORIZON && (obsolete || scope.expiryMs >= horizonMs);
+    private boolean isPast(long horizonMs) {
+        return horizonMs != BatchRewrite.NO_HORIZON && scope.expiryMs >= horizonMs;
+    }
+
+    private boolean mayGoEarly(BatchView batch, long horizonMs) {
+        return batch.nextOffset() <= scope.tombstonesEnd
+                && !batch.isIdempotent()
+                && horizonMs != BatchRewrite.NO_HORIZON
+                && horizonMs != Long.MAX_VALUE;
+    }
+
+    /** Shows a follower that was restored from an older copy that it has missed the batch. */
+    private static ByteBuffer markedFiller(BatchView batch) {
+        ByteBuffer filler = BatchRewrite.filler(batch, batch.lastOffset());
+        BatchPatch.lastMarkerOffset(BatchView.at(filler, 0), batch.lastOffset());
+        return filler;
     }
 
     private @Nullable ByteBuffer emptied(BatchView batch) {

@@ -61,6 +61,7 @@ public final class LogDirectory {
     private int checkpointsSinceTrim;
     private volatile boolean shuttingDown;
     private volatile boolean cleanerKeepsEncoding;
+    private volatile boolean removesTombstonesEarly;
 
     private LogDirectory(
             Disk disk, DirectorySettings settings, DiskLock lock, DirectoryMetadata content, Flusher flusher) {
@@ -394,6 +395,15 @@ public final class LogDirectory {
 
     public boolean cleanerKeepsEncoding() {
         return cleanerKeepsEncoding;
+    }
+
+    /** Lets the cleaner remove coordinators' tombstones early. Older followers do not notice that they missed one. */
+    public void enableEarlyTombstoneRemoval() {
+        removesTombstonesEarly = true;
+    }
+
+    public boolean removesTombstonesEarly() {
+        return removesTombstonesEarly;
     }
 
     /** Switches to the commit journal at the next checkpoint. Older versions cannot open the directory afterwards. */

@@ -234,6 +234,28 @@ class FollowerReplicaTest {
         assertThat(partition.lastFetch().logEnd()).isEqualTo(nextFetch + 2);
     }
 
+    @ParameterizedTest
+    @CsvSource({"__consumer_offsets-0, 3, 0", "__consumer_offsets-0, 2, 4", "orders-0, 3, 4"})
+    void coordinatorLogThatMissedATombstoneIsCopiedOnceFromARestartedLeader(
+            String folder, long tombstone, long nextFetch) {
+        var empty = PartitionFixture.synced();
+        empty.storage.useFolder(folder);
+        var before = PartitionFixture.restartedFrom(empty)
+                .follows(2, EPOCH)
+                .receives(2, 2, TestBatches.stored(0, EPOCH, 1, 2));
+        var partition = PartitionFixture.restartedFrom(before).follows(2, EPOCH);
+        ByteBuffer filler = BatchRewrite.filler(BatchView.at(TestBatches.stored(2, EPOCH, 3), 0), 3);
+        BatchPatch.lastMarkerOffset(BatchView.at(filler, 0), tombstone);
+
+        partition.receives(2, 9, TestBatches.stored(2, EPOCH, 3)).receives(2, 9, filler.duplicate());
+        assertThat(partition.lastFetch().logEnd()).isEqualTo(nextFetch);
+
+        if (nextFetch == 0) {
+            partition.receives(2, 9, TestBatches.stored(0, EPOCH, 1, 2)).receives(2, 9, filler);
+            assertThat(partition.lastFetch().logEnd()).isEqualTo(4);
+        }
+    }
+
     @Test
     void truncationOfCommittedRecordsIsReported() {
         var partition = PartitionFixture.synced().follows(2, 3).receives(2, 1, TestBatches.stored(0, 3, 1));

@@ -41,13 +41,42 @@ class CoordinatorLogCleaningTest {
     @CsvSource({"__consumer_offsets, 1", "__transaction_state, 1", "orders, 10"})
     void tombstonesOfACoordinatorGoOnceAllReplicasHaveCleanedPastThem(String topic, int left) {
         open(topic, 1);
-        for (int key = 1; key <= 10; key++) {
-            writeAndDelete(key);
-            cleanUpTo(log.logEnd());
-            log.compaction().advanceMarkerCleanup(log.compaction().cleanedOffset());
-        }
+        deleteTenKeysOnAllReplicas();
 
         assertThat(tombstones()).isEqualTo(left);
+    }
+
+    @Test
+    void tombstonesStayAtAnOlderFeatureLevel() {
+        openAtOlderLevel("__consumer_offsets", 1);
+        deleteTenKeysOnAllReplicas();
+
+        assertThat(tombstones()).isEqualTo(10);
+    }
+
+    @Test
+    void fillersKeepTheOffsetsOfTombstonesThatWentEarly() {
+        open("__consumer_offsets", 1);
+        deleteTenKeysOnAllReplicas();
+
+        assertThat(LogOnDisk.content(log.view(), 0, Integer.MAX_VALUE))
+                .map(batch -> Batches.view(batch).lastMarkerOffset())
+                .filteredOn(offset -> offset >= 0)
+                .containsExactly(1L, 4L, 7L, 10L, 13L, 16L, 19L, 22L, 25L);
+    }
+
+    @Test
+    void tombstoneStaysWhileItsBatchHasALiveValue() {
+        open("__consumer_offsets", 1);
+        append(new RecordBatchBuilder(Codec.NONE, 0)
+                .add(clock.wallMs(), new byte[] {20}, null)
+                .add(clock.wallMs(), new byte[] {21}, new byte[1]));
+        deleteTenKeysOnAllReplicas();
+        assertThat(tombstones()).isEqualTo(2);
+
+        append(21, new byte[1]);
+        deleteTenKeysOnAllReplicas();
+        assertThat(tombstones()).isOne();
     }
 
     @Test
@@ -87,7 +116,20 @@ class CoordinatorLogCleaningTest {
         assertThat(log.config().segmentBytes()).isEqualTo(effectiveMib << 20);
     }
 
+    private void deleteTenKeysOnAllReplicas() {
+        for (int key = 1; key <= 10; key++) {
+            writeAndDelete(key);
+            cleanUpTo(log.logEnd());
+            log.compaction().advanceMarkerCleanup(log.compaction().cleanedOffset());
+        }
+    }
+
     private void open(String topic, int segmentBytes) {
+        directory.enableEarlyTombstoneRemoval();
+        openAtOlderLevel(topic, segmentBytes);
+    }
+
+    private void openAtOlderLevel(String topic, int segmentBytes) {
         directory.create(Map.of(ID, topic));
         log = directory.openLog(ID);
         log.configure(LogSettings.of(Map.of(
@@ -106,12 +148,11 @@ class CoordinatorLogCleaningTest {
     }
 
     private void append(int key, byte[] value) {
-        log.appendAsLeader(
-                new RecordBatchBuilder(Codec.NONE, 0)
-                        .add(clock.wallMs(), new byte[] {(byte) key}, value)
-                        .build(),
-                0,
-                clock.wallMs());
+        append(new RecordBatchBuilder(Codec.NONE, 0).add(clock.wallMs(), new byte[] {(byte) key}, value));
+    }
+
+    private void append(RecordBatchBuilder batch) {
+        log.appendAsLeader(batch.build(), 0, clock.wallMs());
         var flush = log.beginSync();
         flush.run();
         log.completeSync(flush);

@@ -44,6 +44,7 @@ public final class FollowerReplica implements ReplicaRole {
     private final PartitionContext context;
     private final FollowerAssignment assignment;
     private final FollowerState state;
+    private final boolean hasShortLivedKeys;
     private long lastReportedOffset = -1;
     /** When to retry after an unusable response; Long.MAX_VALUE while a fetch is in flight. */
     private long retryAtNanos = Long.MAX_VALUE;
@@ -55,6 +56,8 @@ public final class FollowerReplica implements ReplicaRole {
     private long refetchedOffset = -1;
     /** The leader has confirmed that this log is a prefix of its own, and the log has not been truncated since. */
     private boolean matchesLeader;
+    /** The log has been empty in this role, so all its records are from this leader. */
+    private boolean copiedFromStart;
     /** Null until a consumer fetches from this follower, so that other followers do no work for consumers. */
     private @Nullable PendingFetches consumerFetches;
     /** Null unless a truncation waits for its reads. No fetch is in flight meanwhile. */
@@ -63,6 +66,7 @@ public final class FollowerReplica implements ReplicaRole {
     public FollowerReplica(PartitionContext context, FollowerAssignment assignment, long highWatermark) {
         this.context = context;
         this.assignment = assignment;
+        this.hasShortLivedKeys = LogFolder.hasShortLivedKeys(context.log().folder());
         this.state = new FollowerState(
                 assignment.leaderEpoch(),
                 context.followerLog(),
@@ -80,6 +84,7 @@ public final class FollowerReplica implements ReplicaRole {
         retryAtNanos = Long.MAX_VALUE;
         state.onLog(context.followerLog());
         lastReportedOffset = context.reportedOffset();
+        copiedFromStart |= context.log().logEnd() <= context.log().logStart();
         send(new ReplicaRequestType.Fetch(
                 context.log().logEnd(),
                 lastReportedOffset,
@@ -185,7 +190,7 @@ public final class FollowerReplica implements ReplicaRole {
                             start, end, "the log restarts at the leader's offset " + restart.offset()));
         } else if (step instanceof FollowerStep.Discard discarded) {
             discard(discarded.reason());
-        } else if (mayMissTombstone(header)) {
+        } else if (mayMissTombstone(header, batches)) {
             PartitionLog log = context.log();
             long end = log.logEnd();
             truncate(
@@ -284,6 +289,10 @@ public final class FollowerReplica implements ReplicaRole {
         if (end >= header.highWatermark() || firstOpenOffset() >= end || firstOpenOffset() == refetchedOffset) {
             return false;
         }
+        return replacesMarkerFrom(end, batches);
+    }
+
+    private static boolean replacesMarkerFrom(long end, ByteBuffer batches) {
         int position = batches.position();
         while (position < batches.limit() && BatchCheck.stored(batches, position, batches.limit()) == null) {
             BatchView batch = BatchView.at(batches, position);
@@ -296,15 +305,14 @@ public final class FollowerReplica implements ReplicaRole {
     }
 
     /**
-     * Whether a coordinator's log ends below what all replicas had cleaned, and was not copied from this leader. It may
-     * have been restored from an older copy, with values whose tombstones are gone.
+     * Whether a coordinator's log may have been restored from an older copy, with values whose tombstones are gone. A
+     * restarted leader has forgotten what all replicas had cleaned, but its fillers show what was removed.
      */
-    private boolean mayMissTombstone(ReplicaResponseHeader header) {
-        PartitionLog log = context.log();
-        return !matchesLeader
-                && log.logStart() < log.logEnd()
-                && log.logEnd() < header.markerCleanupOffset()
-                && LogFolder.hasShortLivedKeys(log.folder());
+    private boolean mayMissTombstone(ReplicaResponseHeader header, ByteBuffer batches) {
+        long end = context.log().logEnd();
+        return !copiedFromStart
+                && hasShortLivedKeys
+                && (end < header.markerCleanupOffset() || replacesMarkerFrom(end, batches));
     }
 
     /** Ignores a transaction that starts below the log start, which no truncation would remove. */
