@@ -151,7 +151,7 @@ class IdExpiryTest {
     void jobsShareTheQuota(int principals) {
         for (int checkpoint = 1; checkpoint <= 150; checkpoint++) {
             for (int job = 0; job < 10; job++) {
-                owner = 1 + job % principals;
+                owner = 1L + job % principals;
                 runJob("sink" + job, checkpoint, checkpoint, true);
             }
         }
