@@ -3,47 +3,54 @@
 # the time of each step, what it left out and one line of counts. This needs neither root nor a container engine. Only as root on
 # Debian does it install missing tools.
 #
-# Usage: test.sh [--checks] [--compatibility] [--system] [--all | --share [N] [--list] | --fast] [--no-containers] [--minutes M]
-#                [--seeds N] [--mutants] [--kafka] [--packages] [--jdk DIR]
+# Usage: test.sh [--checks] [--compatibility] [--system] [--all | --shard [N] [--list] | --fast] [--no-containers] [--minutes M]
+#                [--seeds N] [--mutants] [--kafka] [--packages] [--keep-going] [--jdk DIR]
 #
 # The full suite includes the first three options, and adds the slow tests, all multi-process tests, the examples, the web console, the
 # container tests and the simulator. It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
 #   --checks         also the static checks: format, shellcheck, the Helm chart, Checkstyle, Error Prone and NullAway; compiles again
-#   --compatibility  also compare the schema and the Java APIs with each release
+#   --compatibility  also compare the APIs, flags, config keys, metrics and routes with the released ones
 #   --system         also the other tests that start nodes in the test's JVM, the long randomized tests, and the architecture rules
-#   --all            everything: the full suite with every scenario and mutant, 360 seeds, --kafka, --packages and the quickstart
-#   --share [N]      what CI runs: the essential checks, and share N of the rest of --all (1 to 12; default: the one in .ci/share)
-#   --list           with --share, print what the share holds and run nothing
+#   --all            everything: the full suite with every scenario and mutant, --seeds 240, --kafka, --packages and the quickstart
+#   --shard [N]      what CI runs: the essential checks, and shard N of the rest of --all (default: the one in .ci/shard); see shards.sh
+#   --share [N]      the former name of --shard; N may be up to 12, and wraps around
+#   --list           with --shard, print what the shard holds and run nothing
 #   --fast           leave out the multi-process smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
-#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 each for queues, jobs, keys and tiering
+#   --seeds N        the full suite, with N non-vacuous simulator seeds (default 20), and N/4 for each feature (simulate.sh)
 #   --mutants        also check that every known bug is caught (mutants.sh)
 #   --kafka          the full suite, with Kafka Streams, Connect, MirrorMaker, Flink and a comparison with a Kafka broker
 #   --packages       the full suite, then build the packages from the last commit and install them (check-packages.sh)
+#   --keep-going     run the remaining tests and steps after a failure
 #   --jdk DIR        build and test on the JDK (17 or later) in DIR
 #
 # Exits with 0 when everything holds. Maven's whole output is in target/test.log.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-# shellcheck source=scripts/lib/shares.sh
-. "$FLOTILLA_SCRIPTS/lib/shares.sh"
 
-share='' list=false all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
-checks=false compatibility=false system=false
+ci_setting() { read_properties "$FLOTILLA_ROOT/.ci/shard" | sed -n "s/^$1=//p" | grep . || die ".ci/shard has no line '$1=N'"; }
+
+shard='' list=false all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
+checks=false compatibility=false system=false keep_going=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --checks) checks=true; shift ;;
     --compatibility) compatibility=true; shift ;;
     --system) system=true; shift ;;
     --all) all=true full=true; shift ;;
-    --share)
-      full=true
-      if [[ ${2:--} == -* ]]; then share=$(current_share); else share=$2; shift; fi
+    --shard | --share)
+      full=true shard=$(ci_setting shard)
+      if [[ ${2:--} != -* ]]; then
+        shard=$2
+        if [[ $1 == --share && $2 =~ ^([1-9]|1[0-2])$ ]]; then shard=$((($2 - 1) % $(ci_setting shards) + 1)); fi
+        shift
+      fi
       shift
       ;;
+    --keep-going) keep_going=true; shift ;;
     --list) list=true; shift ;;
     --fast) fast=true; shift ;;
     --no-containers) full=true containers=false; shift ;;
@@ -62,39 +69,42 @@ while [ $# -gt 0 ]; do
   esac
 done
 
-if $fast; then all=false full=false share=''; fi
+# planned KIND: the names of the items of this kind, in all shards.
+planned() { tr -d '\r' <"$FLOTILLA_ROOT/.ci/plan" | awk -v kind="$1" '!/^#/ && $3 == kind { print $4 }'; }
+
+"$FLOTILLA_SCRIPTS/shards.sh" check >/dev/null
+if $fast; then all=false full=false shard=''; fi
 if $full; then checks=true compatibility=true system=true; else containers=false; fi
 console=$full first_seed=1 scenarios='' selected_mutants=()
-if [ -n "$share" ]; then
-  ! $all || die "--all and --share exclude each other"
-  if ! [[ $share =~ ^[1-9][0-9]?$ ]] || [ "$share" -gt "$SHARES" ]; then die "--share $share: must be a number, 1 to $SHARES"; fi
-  plan=$(list_share "$share")
+if [ -n "$shard" ]; then
+  ! $all || die "--all and --shard exclude each other"
+  plan=$("$FLOTILLA_SCRIPTS/shards.sh" list "$shard")
   if $list; then say "$plan"; exit 0; fi
-  kafka=true seeds=${seeds:-$((240 / SHARES))} first_seed=$((240 * (share - 1) / SHARES + 1))
+  kafka=true first_seed=$(sed -n 's/^seeds from //p' <<<"$plan")
   scenarios=$(sed -n 's/^scenario //p' <<<"$plan" | paste -sd, -)
   mapfile -t selected_mutants < <(sed -n 's/^mutant //p' <<<"$plan")
   grep -qx 'check console' <<<"$plan" || console=false
   if $containers && grep -qx 'check packages' <<<"$plan"; then with_packages=true; fi
 elif $list; then
-  die "--list needs --share"
+  die "--list needs --shard"
 elif $all; then
   kafka=true seeds=${seeds:-240} scenarios=all
   if $containers; then with_packages=true; fi
 fi
-if $all || $mutants; then mapfile -t selected_mutants < <(all_mutants); fi
+if $all || $mutants; then mapfile -t selected_mutants < <(planned mutant); fi
 seeds=${seeds:-20}
 [[ $minutes =~ ^[0-9]+(\.[0-9]+)?$ ]] || die "--minutes $minutes: must be a number, 0.1 to 10"
 [[ $seeds =~ ^[1-9][0-9]*$ ]] || die "--seeds $seeds: must be a number, 1 or more"
 
 cd "$FLOTILLA_ROOT"
-log=target/test.log checked=target/checked timings=target/test-timings.txt
+log=target/test.log checked=target/checked timings=target/test-timings.txt items=target/test-items.txt
 held=true
 
 # step NAME COMMAND...: runs the command unless an earlier step has failed, and records its time.
 step() {
   local name=$1 started=$SECONDS result=''
   shift
-  $held || { say "      -  $name: not run" >>"$timings"; return 0; }
+  $held || $keep_going || { say "      -  $name: not run" >>"$timings"; return 0; }
   say "$name"
   "$@" || held=false result=': FAILED'
   printf '%5d s  %s\n' $((SECONDS - started)) "$name$result" >>"$timings"
@@ -131,7 +141,7 @@ maven() {
 # Filters Maven's output down to modules, test classes, errors and the messages of failed tests.
 progress() {
   local line failing=false class='Tests run: ([0-9]+),.* Time elapsed: ([0-9.]+ s) -- in (.*)'
-  local story='^(scenario|ready|kill|acks|txns|jobs|kv|gap|recovery|fault|leaders|outage|target|errors|usage|clients|bystander|expected|report|anomaly|verdict|kept|base:|image:) ?'
+  local story='^(scenario|ready|kill|acks|txns|jobs|kv|gap|recovery|fault|leaders|outage|target|errors|usage|clients|bystander|expected|report|anomaly|verdict|kept|took|base:|image:) ?'
   local module='^.INFO. Building (flotilla-[a-z-]+) .*(.[0-9]+/[0-9]+.)$'
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then
@@ -175,12 +185,29 @@ summary() {
   [ "$tests" -gt 0 ] && [ "$failures" = 0 ] && [ "$errors" = 0 ]
 }
 
-report_times() {
+# Prints "SECONDS KIND NAME" for each test class, scenario, mutant and check that ran. A class whose tests were all skipped did not run.
+items_run() {
   local report
-  say "slowest test classes:"
   for report in {.,testing}/*/target/surefire-reports/TEST-*.xml; do
-    [ ! -f "$report" ] || printf '%5d s  %s\n' "$(count time "$report")" "$(basename "${report#*/TEST-io.flotilla.}" .xml)"
-  done | sort -rn | awk 'NR <= 20'
+    if [ -f "$report" ] && [ "$(grep -c '<testcase ' "$report")" -gt "$(count skipped "$report")" ]; then
+      say "$(count time "$report") class $(basename "${report#*/TEST-io.flotilla.}" .xml)"
+    fi
+  done
+  sed -nE 's/^took +([0-9]+) s: (scenario [a-z0-9-]+)$/\1 \2/p; s/^([a-z0-9-]+) +([0-9]+)[.][0-9] .* CAUGHT .*/\2 mutant \1/p' "$log"
+  sed -nE 's/^ *([0-9]+) s  (web )?(console|packages)( and monitoring files)?$/\1 check \3/p' "$timings"
+}
+
+# Fails in CI if an item of the shard did not run, for example because no Maven execution selects its tag.
+check_shard_ran() {
+  local missing
+  missing=$(grep -E '^(class|scenario|mutant|check) ' <<<"$plan" | grep -vxFf <(cut -d' ' -f2- "$items")) || return 0
+  say "left out: ${missing//$'\n'/, }"
+  [ -z "${CI:-}" ] || ! $containers
+}
+
+report_times() {
+  say "slowest items:"
+  sort -rn "$items" | awk 'NR <= 20 { printf "%5d s  %s %s\n", $1, $2, $3 }'
   say "steps (some overlap):"
   cat "$timings"
   printf '%5d s  total\n' "$SECONDS"
@@ -198,7 +225,7 @@ report_left_out() {
   grep '^left out: ' "$log" || true
   $containers || say "left out: container tests"
   [ ${#selected_mutants[@]} -gt 0 ] || say "left out: mutants"
-  [ -z "$share" ] || say "left out: the other $((SHARES - 1)) shares of the long suites"
+  [ -z "$shard" ] || say "left out: the other shards of the long suites"
   if ! $all || ! $containers; then say "to run everything: scripts/test.sh --all"; fi
 }
 
@@ -214,7 +241,7 @@ remove_unchecked_classes() {
 }
 
 # runs_class NAME: whether the full suite has this long test class.
-runs_class() { [[ -z $share || $plan == */$1.java* ]]; }
+runs_class() { [[ -z $shard || $plan == *.$1* ]]; }
 
 fetch_flink() {
   mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-flink/pom.xml \
@@ -231,7 +258,7 @@ fetch_kdc() (
 )
 
 install_tools() {
-  local packages=(shellcheck)
+  local packages=(shellcheck libc-l10n)
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     # One call, because each one updates the package lists and runs the triggers. The multi-host tests run sshd in network namespaces.
     if $full; then
@@ -249,6 +276,9 @@ fetch_peers() {
   if $kafka && runs_class FlinkExactlyOnceTest; then fetch_flink; fi
 }
 
+# A test compiles the releases that it lacks, but all of them together could exceed its timeout.
+build_releases() { scripts/build-release.sh --list | logged xargs -n 1 scripts/build-release.sh; }
+
 start_engine() {
   (ensure_engine) || { say "the container scenarios need a container engine; skip them with --no-containers" && return 1; }
   if runs_class ImageChaosTest; then
@@ -264,18 +294,20 @@ check_format() {
 # maven_tests ARGUMENT...: runs Maven with the selection of tests. Three modules run at once, so that the broker does not wait for
 # the quorum's or the client's tests.
 maven_tests() {
-  local excluded=$PWD/target/other-shares.txt options=(-Dflotilla.kafka.ecosystem="$kafka") tags='chaos,slow,process&!smoke'
+  local excluded=$PWD/target/other-shards.txt options=(-Dflotilla.kafka.ecosystem="$kafka") tags='chaos,slow,process&!smoke'
   if $fast; then tags+=,process; fi
   if ! $system; then
     tags+=,system
     options+=('-Dtest.system.tags=smoke,unit')
   fi
   $full || options+=(-Dtest.excluded.tags="$tags" -DskipProcessTests)
-  if [ -n "$share" ]; then
+  if [ -n "$shard" ]; then
     # The file replaces Surefire's default, which excludes nested classes.
-    { say '**/*$*'; long_classes | grep -vxFf <(sed -n 's/^class //p' <<<"$plan"); } >"$excluded"
+    { say '**/*$*'; planned class | grep -vxFf <(sed -n 's/^class //p' <<<"$plan") | sed 's#\.#/#g; s#.*#io/flotilla/&.java#'; } >"$excluded"
     options+=(-Dsurefire.excludesFile="$excluded")
   fi
+  # The summary finds the failures in the reports.
+  if $keep_going; then options+=(-Dmaven.test.failure.ignore=true); fi
   maven -T 3 "${options[@]}" "$@"
 }
 
@@ -311,6 +343,7 @@ tools_lane() {
   # Last, so that the build has usually downloaded what both Maven processes need.
   step "format" check_format
   if $full; then step "Kafka's jars" fetch_peers; fi
+  if $full && runs_class ReleasedClientsTest; then step "releases" build_releases; fi
 }
 
 tests_lane() {
@@ -342,20 +375,19 @@ mkdir -p "${log%/*}"
 : >"$timings"
 rm -rf {.,testing}/*/target/surefire-reports
 say "JDK $(java_major): $(java_command); the whole output is in $log"
-if [ -n "$share" ]; then
-  say "share $share of $SHARES: $seeds simulator seeds from $first_seed, and"
-  sed -E 's#^class .*/(.*)\.java#class \1#; s/^/    /' <<<"$plan"
-fi
+[ -z "$shard" ] || say "$plan"
 if $checks; then together build_lane tools_lane; else step "build" logged scripts/build.sh; fi
 # Not beside idle_lane: a low priority does not yield to containers, which are in another cgroup.
 if $containers; then step "container tests" run_container_tests; fi
 together tests_lane idle_lane
 # Alone, because it replaces the jars if a source has changed meanwhile.
-if $all || [ -n "$share" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
+if $all || [ -n "$shard" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
+items_run >"$items"
+if [ -n "$shard" ]; then step "every item of the shard ran" check_shard_ran; fi
 report_times
 report_left_out
-if $held && [ "$share" = "$(current_share)" ]; then
-  say "once share $share has passed in CI, advance it: echo $((share % SHARES + 1)) >.ci/share"
+if $held && [ "$shard" = "$(ci_setting shard)" ]; then
+  say "once shard $shard has passed in CI, run: scripts/shards.sh advance"
 fi
 summary || held=false
 $held || die "some checks failed; see $log"

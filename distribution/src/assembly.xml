@@ -37,7 +37,7 @@
         <include>lib.sh</include>
         <include>lib/*.sh</include>
       </includes>
-      <excludes><exclude>lib/shares.sh</exclude><exclude>lib/simulator.sh</exclude></excludes>
+      <excludes><exclude>lib/simulator.sh</exclude></excludes>
     </fileSet>
     <fileSet>
       <directory>../scripts/kafka</directory>

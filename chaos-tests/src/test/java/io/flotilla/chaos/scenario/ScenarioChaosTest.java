@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -57,6 +58,14 @@ class ScenarioChaosTest {
                 Assumptions.abort(reason);
             });
         }
+        long startNanos = System.nanoTime();
+        run(scenario);
+        // scripts/test.sh reads this line.
+        System.out.println(
+                "took " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s: scenario " + scenario);
+    }
+
+    private static void run(Scenario scenario) throws IOException, InterruptedException {
         if (scenario == Scenario.ROLLING_UPGRADE) {
             ImageUnderTest.run(Map.of(), "", List.of("scripts/build-release.sh", "--image"));
         }
