@@ -138,6 +138,8 @@ respond() { : >requests && printf 'HTTP/1.0 %s\n' "$@" >responses; }
 
 # The value is null after --reuse-values from 0.4.0.
 render --set podDisruptionBudget.guard=null
+! grep -q "component: guard" manifests || die "a release that reuses the values of 0.4.0 got a guard"
+render
 contains manifests 'values: [node, guard]' 'app.kubernetes.io/component: guard' 'command: [/chart/node, guard]'
 respond '200 safe to stop' '503 not safe to stop: waiting does not help'
 ./node guard

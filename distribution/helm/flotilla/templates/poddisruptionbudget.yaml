@@ -1,6 +1,6 @@
 {{- if .Values.podDisruptionBudget.enabled }}
-{{- /* With --reuse-values, a release of an older chart lacks the value. */}}
-{{- $guarded := and (dig "guard" true .Values.podDisruptionBudget) (gt (int .Values.controllers) 1) -}}
+{{- /* With --reuse-values, a release of an older chart lacks the value. It gets no guard, which its network policies might block. */}}
+{{- $guarded := and .Values.podDisruptionBudget.guard (gt (int .Values.controllers) 1) -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {{- include "flotilla.metadata" (list . "") | nindent 2 }}
