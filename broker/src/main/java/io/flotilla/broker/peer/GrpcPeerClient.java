@@ -35,7 +35,7 @@ import java.util.function.Supplier;
  */
 public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> image, Clock clock) {
     /** The largest response lists the logs of a broker, at about 60 bytes each. */
-    private static final int RESPONSE_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES + (1 << 20);
+    static final int RESPONSE_BYTES_MAX = BatchLayout.MAX_ENTRY_BYTES + (1 << 20);
 
     /** Used if the caller has no deadline; digests read whole logs. */
     private static final long DEFAULT_TIMEOUT_MS = 300_000;

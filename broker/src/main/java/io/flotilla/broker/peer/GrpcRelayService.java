@@ -89,7 +89,8 @@ final class GrpcRelayService {
         headers.discardAll(TARGET); // so that no call is relayed twice
         headers.discardAll(METHOD);
         ManagedChannel channel = channels.to(target);
-        var call = new RelayedCall(inbound, channel.newCall(renamed(RELAY, method), CallOptions.DEFAULT));
+        CallOptions options = CallOptions.DEFAULT.withMaxInboundMessageSize(GrpcPeerClient.RESPONSE_BYTES_MAX);
+        var call = new RelayedCall(inbound, channel.newCall(renamed(RELAY, method), options));
         call.start(headers, failure -> channels.failed(target, channel, failure));
         return call;
     }
