@@ -1,6 +1,5 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import com.google.common.hash.Hashing;
 import io.flotilla.broker.replication.partition.context.BrokerEndpoints;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -16,6 +15,7 @@ import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.model.security.Acl;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Supplier;
 
 /** Finds a key's coordinator: the leader of the internal topic's partition that stores the key. Thread-safe. */
@@ -59,9 +59,8 @@ public final class CoordinatorLocator {
     /** The owner to store with a principal's state: a fingerprint, so that its size is fixed. */
     public long ownerOf(String principal) {
         return principal.startsWith(Acl.USER) && featureLevel() >= FeatureRange.STATE_OWNERS
-                ? Hashing.farmHashFingerprint64()
-                        .hashString(principal, StandardCharsets.UTF_8)
-                        .asLong()
+                ? UUID.nameUUIDFromBytes(principal.getBytes(StandardCharsets.UTF_8))
+                        .getLeastSignificantBits()
                 : QuotaUsage.NO_OWNER;
     }
 

@@ -159,7 +159,7 @@ class GroupLagCollectorTest {
                     ""));
         }
         CallbackFuture<List<OffsetResult>> reply = new CallbackFuture<>();
-        shards.commit(new OffsetCommit(group, "", 0, entries), reply);
+        shards.commit(new OffsetCommit(group, "", 0, entries), "User:test", reply);
         settle();
         assertThat(reply.future().join()).allMatch(result -> result.error().isEmpty());
     }
