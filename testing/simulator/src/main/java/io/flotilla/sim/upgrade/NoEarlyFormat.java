@@ -17,6 +17,8 @@ import io.flotilla.model.security.SecurityImage;
 import io.flotilla.proto.internal.v1.GroupRecordKey;
 import io.flotilla.proto.internal.v1.GroupRecordValue;
 import io.flotilla.proto.internal.v1.KvRecord;
+import io.flotilla.proto.internal.v1.ManifestKey;
+import io.flotilla.proto.internal.v1.ManifestValue;
 import io.flotilla.proto.internal.v1.TransactionalIdValue;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.EventChanges;
@@ -99,6 +101,7 @@ public final class NoEarlyFormat implements Predicate {
         for (TopicImage topic : image.topics().byName().values()) {
             require(topic.name().equals(InternalTopics.TRANSACTION_STATE) ? 10 : 0, topic.name(), where);
             require(topic.name().equals(InternalTopics.KV) ? 12 : 0, topic.name(), where);
+            require(topic.name().equals(InternalTopics.REMOTE) ? 15 : 0, topic.name(), where);
             for (String key : topic.configs().keySet()) {
                 TopicConfigKey.named(key).ifPresent(known -> require(known.featureLevel(), key, where));
             }
@@ -151,6 +154,7 @@ public final class NoEarlyFormat implements Predicate {
                     List.of(GroupRecordKey.parseFrom(key), GroupRecordValue.parseFrom(value));
                 case InternalTopics.TRANSACTION_STATE -> List.of(TransactionalIdValue.parseFrom(value));
                 case InternalTopics.KV -> List.of(KvRecord.parseFrom(value));
+                case InternalTopics.REMOTE -> List.of(ManifestKey.parseFrom(key), ManifestValue.parseFrom(value));
                 default -> throw new IllegalArgumentException("no decoder for the records of " + topic);
             };
         } catch (InvalidProtocolBufferException e) {
