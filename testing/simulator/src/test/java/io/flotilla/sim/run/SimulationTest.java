@@ -140,7 +140,7 @@ class SimulationTest {
 
     @Test
     void anUpgradeEnablesTheStoreAndIsDeterministic() {
-        var outcome = run(Family.KV.seed(810));
+        var outcome = run(Family.KV.seed(814));
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts())
