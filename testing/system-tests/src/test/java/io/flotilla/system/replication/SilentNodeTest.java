@@ -27,33 +27,34 @@ class SilentNodeTest {
     /** With a long session, a slow machine widens the probe timeout, but does not fall back to the session. */
     private static final int SESSION_SECONDS = 60;
 
+    /** One for each test: probes fence only one of three brokers per session, and a pause widens the probe timeout. */
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodes(
+    final TestCluster cluster = TestCluster.ofNodes(
             NODES, Map.of("broker.session.timeout.ms", SESSION_SECONDS + "000", "broker.probe.timeout.ms", "800"));
 
     @ParameterizedTest(name = "the active controller: {0}")
     @ValueSource(booleans = {true, false})
     void stoppedNodeIsFencedByTheProbeTimeout(boolean isController) {
         String topic = "silent-" + isController;
-        CLUSTER.createTopic(topic, NODES, NODES);
-        CLUSTER.awaitFullIsr();
-        try (AckedLoad load = AckedLoad.on(CLUSTER, topic).atMost(RECORDS)) {
+        cluster.createTopic(topic, NODES, NODES);
+        cluster.awaitFullIsr();
+        try (AckedLoad load = AckedLoad.on(cluster, topic).atMost(RECORDS)) {
             load.awaitMore(RECORDS);
             awaitShortTimeouts();
-            int controller = CLUSTER.admin().describeQuorum().leaderId();
+            int controller = cluster.admin().describeQuorum().leaderId();
             int victim = isController ? controller : controller % NODES + 1;
 
-            CLUSTER.node(victim).freeze();
+            cluster.node(victim).freeze();
             try {
                 awaitFenced(victim);
                 load.awaitMore(RECORDS);
             } finally {
-                CLUSTER.node(victim).thaw();
+                cluster.node(victim).thaw();
             }
 
-            CLUSTER.awaitFullIsr();
+            cluster.awaitFullIsr();
             assertThat(IntStream.range(0, NODES)
-                            .mapToObj(number -> CLUSTER.admin().explainPartition(new TopicPartition(topic, number)))
+                            .mapToObj(number -> cluster.admin().explainPartition(new TopicPartition(topic, number)))
                             .flatMap(explanation -> explanation.decisions().stream()))
                     .anySatisfy(decision ->
                             assertThat(decision.cause()).contains("broker " + victim, "broker.probe.timeout.ms"));
@@ -65,44 +66,44 @@ class SilentNodeTest {
     @ValueSource(booleans = {true, false})
     void replacedLeaderLosesNoRecordWithAcksOneWhenItContinues(boolean isController) {
         String topic = "acks-one-" + isController;
-        CLUSTER.awaitFullIsr();
-        int controller = CLUSTER.admin().describeQuorum().leaderId();
+        cluster.awaitFullIsr();
+        int controller = cluster.admin().describeQuorum().leaderId();
         int victim = isController ? controller : controller % NODES + 1;
         List<Integer> replicas = List.of(victim, victim % NODES + 1, (victim + 1) % NODES + 1);
-        CLUSTER.createTopic(new NewTopic(topic, 0, 0, Map.of("durability", "replicated"), Map.of(0, replicas)));
-        try (var load = new LeaderAckLoad(CLUSTER, topic, victim)) {
+        cluster.createTopic(new NewTopic(topic, 0, 0, Map.of("durability", "replicated"), Map.of(0, replicas)));
+        try (var load = new LeaderAckLoad(cluster, topic, victim)) {
             load.send(RECORDS);
             load.assertNoneLost();
             awaitShortTimeouts();
 
-            CLUSTER.node(victim).freeze();
+            cluster.node(victim).freeze();
             try {
                 load.send(RECORDS);
                 awaitFenced(victim);
             } finally {
-                CLUSTER.node(victim).thaw();
+                cluster.node(victim).thaw();
             }
 
             load.send(RECORDS);
             load.assertNoneLost();
         }
-        CLUSTER.awaitFullIsr();
+        cluster.awaitFullIsr();
     }
 
-    private static void awaitShortTimeouts() {
+    private void awaitShortTimeouts() {
         Await.until(
                 "every voter has a short timeout",
                 TIMEOUT,
                 () -> IntStream.rangeClosed(1, NODES)
                         .allMatch(node ->
-                                Scrape.of(CLUSTER.http(node)).value("flotilla_broker_probe_timeout_seconds") < 3));
+                                Scrape.of(cluster.http(node)).value("flotilla_broker_probe_timeout_seconds") < 3));
     }
 
-    private static void awaitFenced(int victim) {
+    private void awaitFenced(int victim) {
         Await.until(
                 "the node is fenced",
                 TIMEOUT,
-                () -> CLUSTER.admin().describeCluster().brokers().stream()
+                () -> cluster.admin().describeCluster().brokers().stream()
                         .anyMatch(broker -> broker.id() == victim && broker.fenced()));
     }
 }

@@ -20,15 +20,21 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
  * A cluster of node processes that runs for the duration of a test class. When a test fails, it prints the end of each
- * node's log and keeps the nodes' folders. Register it in a static field.
+ * node's log and keeps the nodes' folders. Register it in a static field, or in an instance field for a new cluster in
+ * each test.
  */
 public final class TestCluster extends LocalCluster<NodeProcess>
-        implements BeforeAllCallback, AfterEachCallback, AfterAllCallback, TestExecutionExceptionHandler {
+        implements BeforeAllCallback,
+                BeforeEachCallback,
+                AfterEachCallback,
+                AfterAllCallback,
+                TestExecutionExceptionHandler {
     /** The {@code @Order} of a class that uses {@link #sharedNode()}. These run last, so that the node never idles. */
     public static final int SHARED_ORDER = Integer.MAX_VALUE;
 
@@ -41,6 +47,9 @@ public final class TestCluster extends LocalCluster<NodeProcess>
     private final Map<String, String> settings = new TreeMap<>();
 
     private boolean defaultLeaderBalancing;
+
+    /** JUnit calls beforeAll only for an extension in a static field. */
+    private boolean perClass;
 
     private TestCluster(
             List<Integer> controllers, List<Integer> initialVoters, List<Integer> brokers, boolean behindProxies) {
@@ -197,12 +206,20 @@ public final class TestCluster extends LocalCluster<NodeProcess>
 
     @Override
     public void beforeAll(ExtensionContext context) {
+        perClass = true;
         if (isShared()) {
             // JUnit closes the values of this store at the end of the run.
             context.getRoot()
                     .getStore(ExtensionContext.Namespace.GLOBAL)
                     .computeIfAbsent(this, TestCluster::startNodes);
         } else {
+            startNodes();
+        }
+    }
+
+    @Override
+    public void beforeEach(ExtensionContext context) {
+        if (!perClass) {
             startNodes();
         }
     }
@@ -237,7 +254,9 @@ public final class TestCluster extends LocalCluster<NodeProcess>
     /** Restarts the nodes that a failed test left down, so that later tests can run. */
     @Override
     public void afterEach(ExtensionContext context) {
-        if (hasFailed()) {
+        if (!perClass) {
+            afterAll(context);
+        } else if (hasFailed()) {
             nodes().stream().filter(node -> !node.isRunning()).forEach(NodeProcess::start);
         }
     }
