@@ -350,10 +350,16 @@ final class RaftNode {
         if (!leads()) {
             return notLeader();
         }
-        boolean itself = server.getId().equals(Peers.id(nodeId));
-        OptionalInt successor = itself ? successor() : OptionalInt.empty();
-        if (successor.isEmpty() || membership.validateRemove(nodeId).isPresent()) {
+        if (!server.getId().equals(Peers.id(nodeId))) {
             return membership.remove(nodeId, adminCalls.getAndIncrement());
+        }
+        Optional<QuorumChange> rejection = membership.validateRemove(nodeId);
+        if (rejection.isPresent()) {
+            return rejection.get();
+        }
+        OptionalInt successor = successor();
+        if (successor.isEmpty()) {
+            return new QuorumChange(Verdict.REFUSED, "no other voter is reachable to take over as leader; try again");
         }
         long term = division.getInfo().getCurrentTerm();
         QuorumChange handedOver = handOver(successor.getAsInt(), timeout);

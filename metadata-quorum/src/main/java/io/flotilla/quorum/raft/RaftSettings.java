@@ -99,8 +99,7 @@ final class RaftSettings {
         // The default gives a new voter three election timeouts.
         RaftServerConfigKeys.setStagingTimeout(properties, TimeDuration.valueOf(STAGING_SECONDS, TimeUnit.SECONDS));
         // After a JVM pause this long, Ratis closes the group permanently. Raft is safe under any pause, and a laptop
-        // or
-        // VM may be suspended for days.
+        // or VM may be suspended for days.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(Long.MAX_VALUE, TimeUnit.NANOSECONDS));
     }
 

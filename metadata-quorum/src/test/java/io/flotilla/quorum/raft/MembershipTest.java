@@ -160,19 +160,19 @@ class MembershipTest {
     @Test
     void aLeaderThatIsToBeRemovedHandsOverAndTheNextLeaderRemovesIt() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
-            Member old = quorum.leader();
+            Member old = leaderInContactWithAll(quorum);
 
             assertThat(remove(old, old.id())).isEqualTo(Verdict.NOT_LEADER);
 
             Await.until("another leads", () -> quorum.leader() != old);
-            assertThat(remove(quorum.leader(), old.id())).isEqualTo(Verdict.DONE);
+            assertThat(remove(leaderInContactWithAll(quorum), old.id())).isEqualTo(Verdict.DONE);
         }
     }
 
     @Test
     void theRemovalOfALeaderIsRetriedIfItsSuccessorLosesTheElection() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
-            Member old = quorum.leader();
+            Member old = leaderInContactWithAll(quorum);
             try (NetworkFaults network = new NetworkFaults()) {
                 var successor = network.dropVoteRequestsOfNextCandidate();
 
@@ -375,6 +375,16 @@ class MembershipTest {
 
     private static Verdict add(Member leader, Voter voter) {
         return leader.raft().addVoter(voter, "").join().verdict();
+    }
+
+    /** A new leader refuses a removal until the remaining voters have responded to it. */
+    private static Member leaderInContactWithAll(Quorum quorum) {
+        Member leader = quorum.leader();
+        Await.until(
+                "every voter has responded",
+                () -> leader.raft().status().voters().stream()
+                        .allMatch(member -> member.voter().id() == leader.id() || member.lastContactMs() >= 0));
+        return leader;
     }
 
     private static Verdict remove(Member leader, int id) {
