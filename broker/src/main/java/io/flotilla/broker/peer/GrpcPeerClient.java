@@ -10,6 +10,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.grpc.CallOptions;
@@ -61,9 +62,7 @@ public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> imag
             Context.ROOT.run(() -> {
                 var call = channel.newCall(
                         method,
-                        CallOptions.DEFAULT
-                                .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
-                                .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS));
+                        CallTimeout.set(CallOptions.DEFAULT, timeoutMs).withMaxInboundMessageSize(RESPONSE_BYTES_MAX));
                 if (method.getType().serverSendsOneMessage()) {
                     ClientCalls.asyncUnaryCall(call, withClusterId(request), observer);
                 } else {

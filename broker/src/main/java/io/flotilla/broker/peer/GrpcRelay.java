@@ -4,6 +4,7 @@ import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.proto.internal.v1.WhoAreYouRequest;
 import io.flotilla.proto.internal.v1.WhoAreYouResponse;
@@ -71,8 +72,7 @@ public final class GrpcRelay {
         channels.discardIfFailed(dialled);
         Channel channel = channels.to(dialled);
         var responded = new CompletableFuture<Boolean>();
-        ProbeServiceGrpc.newStub(relay == null ? channel : GrpcRelayService.through(channel, target))
-                .withDeadlineAfter(PROBE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        CallTimeout.set(ProbeServiceGrpc.newStub(relay == null ? channel : GrpcRelayService.through(channel, target)), PROBE_TIMEOUT_MS)
                 .whoAreYou(WhoAreYouRequest.getDefaultInstance(), new StreamObserver<>() {
                     @Override
                     public void onNext(WhoAreYouResponse response) {}

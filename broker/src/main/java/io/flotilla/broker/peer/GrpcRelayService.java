@@ -1,6 +1,7 @@
 package io.flotilla.broker.peer;
 
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.model.wire.MessageBytes;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -36,7 +37,7 @@ final class GrpcRelayService {
             Metadata.Key.of("flotilla-relay-method", Metadata.ASCII_STRING_MARSHALLER);
 
     /** For a call without a deadline, so that a stream does not stay on its relay after the link is repaired. */
-    private static final long STREAM_SECONDS_MAX = 60;
+    private static final long STREAM_MS_MAX = 60_000;
 
     private static final MethodDescriptor<byte[], byte[]> RELAY = MethodDescriptor.newBuilder(new Bytes(), new Bytes())
             .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
@@ -58,7 +59,7 @@ final class GrpcRelayService {
                         .interceptCall(
                                 renamed(method, RELAY.getFullMethodName()),
                                 options.getDeadline() == null
-                                        ? options.withDeadlineAfter(STREAM_SECONDS_MAX, TimeUnit.SECONDS)
+                                        ? CallTimeout.set(options, STREAM_MS_MAX)
                                         : options,
                                 next);
             }

@@ -17,6 +17,7 @@ import io.flotilla.gateway.cluster.Transports;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
 import io.flotilla.proto.v1.GroupsServiceGrpc;
@@ -25,7 +26,6 @@ import io.grpc.ClientInterceptors;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
@@ -83,9 +83,8 @@ public record GrpcTransports(
     public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
         Endpoint target = coordinator(request.getGroup());
         var result = new CompletableFuture<CommitOffsetsResponse>();
-        GroupsServiceGrpc.newStub(channels.to(target))
+        CallTimeout.set(GroupsServiceGrpc.newStub(channels.to(target)), COMMIT_TIMEOUT_MS)
                 .withInterceptors(new ForwardingInterceptor(caller, target))
-                .withDeadlineAfter(COMMIT_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                 .commitOffsets(request, new StreamObserver<>() {
                     @Override
                     public void onNext(CommitOffsetsResponse response) {

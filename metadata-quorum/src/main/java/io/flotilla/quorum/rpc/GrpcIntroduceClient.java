@@ -7,6 +7,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
@@ -15,7 +16,6 @@ import io.grpc.ManagedChannel;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +39,8 @@ public final class GrpcIntroduceClient implements QuorumChanges.IntroduceClient 
     public CompletionStage<IntroduceResponse> introduce(Endpoint node) {
         CompletableFuture<IntroduceResponse> result = new CompletableFuture<>();
         ManagedChannel channel = channels.apply(node);
-        ListenableFuture<IntroduceResponse> response = QuorumServiceGrpc.newFutureStub(channel)
-                .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        ListenableFuture<IntroduceResponse> response = CallTimeout.set(
+                        QuorumServiceGrpc.newFutureStub(channel), TIMEOUT_MS)
                 .introduce(introduction);
         response.addListener(channel::shutdownNow, MoreExecutors.directExecutor());
         Futures.addCallback(

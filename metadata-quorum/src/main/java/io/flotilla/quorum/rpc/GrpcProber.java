@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.model.wire.ConnectionRefusal;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
@@ -15,7 +16,6 @@ import io.flotilla.quorum.liveness.ProbeResult;
 import io.grpc.ManagedChannel;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -128,8 +128,8 @@ public final class GrpcProber implements Prober {
 
     private void send(Endpoint endpoint, FutureCallback<WhoAreYouResponse> callback) {
         ManagedChannel channel = channels.apply(endpoint);
-        ListenableFuture<WhoAreYouResponse> response = ProbeServiceGrpc.newFutureStub(channel)
-                .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
+        ListenableFuture<WhoAreYouResponse> response = CallTimeout.set(
+                        ProbeServiceGrpc.newFutureStub(channel), timeoutMs)
                 .whoAreYou(WhoAreYouRequest.getDefaultInstance());
         response.addListener(channel::shutdownNow, MoreExecutors.directExecutor());
         Futures.addCallback(response, callback, MoreExecutors.directExecutor());

@@ -8,6 +8,7 @@ import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AllocateProducerIdsRequest;
@@ -25,7 +26,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -114,8 +114,7 @@ public final class GrpcControllerClient implements ControllerClient {
             Function<P, Optional<io.flotilla.proto.v1.Error>> rejection,
             Function<P, R> result) {
         return attemptOn(
-                channel -> call.apply(ControllerServiceGrpc.newFutureStub(channel)
-                        .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)),
+                channel -> call.apply(CallTimeout.set(ControllerServiceGrpc.newFutureStub(channel), timeoutMs)),
                 rejection,
                 result);
     }

@@ -10,6 +10,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AdministerRequest;
@@ -43,7 +44,6 @@ import io.grpc.stub.AbstractStub;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -185,7 +185,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
     private <S extends AbstractStub<S>, P> CompletionStage<P> forward(
             CallContext caller, Function<Channel, S> newStub, Function<S, ListenableFuture<P>> call) {
         LongFunction<CompletionStage<P>> attempt = timeoutMs -> controller.attemptOn(
-                channel -> call.apply(newStub.apply(channel).withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)),
+                channel -> call.apply(CallTimeout.set(newStub.apply(channel), timeoutMs)),
                 response -> Optional.empty(),
                 Errors::withAbbreviatedMessages);
         long untilNanos = caller.deadlineNanos() == Long.MAX_VALUE

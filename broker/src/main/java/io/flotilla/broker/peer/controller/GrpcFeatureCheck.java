@@ -8,6 +8,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
@@ -19,7 +20,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -80,8 +80,7 @@ public record GrpcFeatureCheck(
         var request = IntroduceRequest.newBuilder().setClusterId(clusterId).build();
         List<ManagedChannel> opened = nodes.stream().map(channels).toList();
         var calls = Futures.successfulAsList(opened.stream()
-                .map(channel -> QuorumServiceGrpc.newFutureStub(channel)
-                        .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .map(channel -> CallTimeout.set(QuorumServiceGrpc.newFutureStub(channel), TIMEOUT_MS)
                         .introduce(request))
                 .toList());
         var responses = new CompletableFuture<List<IntroduceResponse>>();

@@ -2,6 +2,7 @@ package io.flotilla.client.internal.rpc;
 
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.model.wire.StatusErrors;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -9,7 +10,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A unary call whose response or failure is delivered on the loop. */
@@ -34,7 +34,7 @@ final class UnaryCall<A> extends ClientCall.Listener<A> {
     }
 
     static <Q, A> void start(Target target, MethodDescriptor<Q, A> method, Q query, Receiver<A> receiver) {
-        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(target.timeoutMs(), TimeUnit.MILLISECONDS);
+        CallOptions options = CallTimeout.set(CallOptions.DEFAULT, target.timeoutMs());
         ClientCall<Q, A> call = target.channels().to(target.broker()).newCall(method, options);
         call.start(new UnaryCall<>(target, receiver), new Metadata());
         call.request(2);

@@ -1,23 +1,21 @@
 package io.flotilla.sim.rpc;
 
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
-import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayDeque;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The client's end of one call. */
 final class ClientEnd<Q, A> extends ClientCall<Q, A> {
     private static final int READY_BYTES = 32 << 10;
-    /** gRPC deadlines use the real clock, so their remaining time is rounded up to this step to be deterministic. */
-    private static final long DEADLINE_STEP_MS = 1_000;
 
     private final WireChannel channel;
     private final MethodDescriptor<Q, A> method;
@@ -46,10 +44,10 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
     @Override
     public void start(Listener<A> responses, Metadata headers) {
         listener = responses;
-        Deadline deadline = options.getDeadline();
-        if (deadline != null) {
-            long steps = (deadline.timeRemaining(TimeUnit.MILLISECONDS) + DEADLINE_STEP_MS - 1) / DEADLINE_STEP_MS;
-            process().at(Math.max(1, steps) * DEADLINE_STEP_MS * World.MS, this::expired);
+        if (options.getDeadline() != null) {
+            long timeoutMs = Objects.requireNonNull(
+                    options.getOption(CallTimeout.MILLIS), "set the deadline of a simulated call with CallTimeout");
+            process().at(Math.max(1, timeoutMs) * World.MS, this::expired);
         }
         send(() -> arriveAtServer(headers));
         channel.begin(this);

@@ -8,6 +8,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.model.wire.ConnectionRefusal;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
@@ -15,7 +16,6 @@ import io.flotilla.proto.internal.v1.WhoAreYouRequest;
 import io.flotilla.proto.internal.v1.WhoAreYouResponse;
 import io.grpc.ManagedChannel;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -92,8 +92,7 @@ public final class GrpcFailureProbe implements FailureProbe {
     private void isGone(Endpoint endpoint, IncarnationId incarnation, Consumer<Boolean> found) {
         ManagedChannel channel = channels.apply(endpoint);
         Futures.addCallback(
-                ProbeServiceGrpc.newFutureStub(channel)
-                        .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS)
+                CallTimeout.set(ProbeServiceGrpc.newFutureStub(channel), timeoutMs)
                         .whoAreYou(WhoAreYouRequest.getDefaultInstance()),
                 new FutureCallback<WhoAreYouResponse>() {
                     @Override
