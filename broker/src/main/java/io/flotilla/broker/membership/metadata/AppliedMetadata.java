@@ -14,8 +14,6 @@ public final class AppliedMetadata {
     private final List<Waiting> waiting = new ArrayList<>();
     private volatile MetadataImage image;
     private volatile int controllerId = -1;
-
-    /** The revision that every listener has seen. It trails the image's while a change is being applied. */
     private volatile long notifiedRevision;
 
     private record Waiting(long revision, CompletableFuture<MetadataImage> future) {}
@@ -43,6 +41,11 @@ public final class AppliedMetadata {
     /** The latest image; empty, at revision 0, before the first snapshot. */
     public MetadataImage image() {
         return image;
+    }
+
+    /** The revision that every listener has seen. It trails the image's while a change is being applied. */
+    public long notifiedRevision() {
+        return notifiedRevision;
     }
 
     /** The node id of the active controller according to the feed, or -1. */

@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Detects that the controller may have replaced this broker's leaders, and confirms that the applied metadata is
  * current again (R22). A heartbeat response cannot confirm that: it may be older than a pause, precede a fencing that
- * is being committed, or come from a deposed controller. So the broker commits a barrier, and applies its revision.
+ * is being committed, or come from a deposed controller. So the broker commits a barrier, and applies its revision. A
+ * revision counts as applied only once every partition has its new role queued, which is after the image is visible.
  *
  * <p>Confined to the lifecycle's loop unless noted; {@link BrokerLifecycle} starts and stops it.
  */
@@ -86,7 +87,7 @@ final class LeadershipMonitor {
 
     /** Whether the applied metadata predates a fencing that the controller has reported. */
     boolean isBehindFencing() {
-        return metadata.image().revision() < fencedRevision;
+        return metadata.notifiedRevision() < fencedRevision;
     }
 
     void onHeartbeat(HeartbeatResult result) {
@@ -146,7 +147,7 @@ final class LeadershipMonitor {
         long wallMs = clock.wallMs();
         if (hasExpired(validity, nowNanos, wallMs)) {
             suspect("this broker was paused, or its clock jumped");
-        } else if (!confirmed && metadata.image().revision() >= barrierRevision) {
+        } else if (!confirmed && metadata.notifiedRevision() >= barrierRevision) {
             confirmed = true;
             generation++; // leaders may have adopted the last one while no controller responded
             LOG.info("The leader epochs are confirmed after {} ms", (nowNanos - suspectedAtNanos) / 1_000_000);

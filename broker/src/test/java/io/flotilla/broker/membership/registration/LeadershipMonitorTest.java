@@ -19,7 +19,8 @@ class LeadershipMonitorTest implements Clock {
 
     private final SimulatedLoop loop = new SimulatedLoop();
     private final ScriptedController controller = new ScriptedController();
-    private final MetadataStage metadata = new MetadataStage(loop);
+    private Runnable whileApplying = () -> {};
+    private final MetadataStage metadata = new MetadataStage(loop, change -> {}, change -> whileApplying.run());
     private final LeadershipMonitor monitor = new LeadershipMonitor(
             loop, this, metadata.applied(), LifecycleSettings.of(500, 3_000, 800), () -> controller.barrier(1));
     private long pausedMs;
@@ -72,6 +73,23 @@ class LeadershipMonitorTest implements Clock {
         loop.pass(100);
 
         assertThat(monitor.confirmedGeneration()).isPositive();
+    }
+
+    @Test
+    void barrierConfirmsNothingBeforeTheReplicasHaveTheirNewRoles() {
+        pause();
+        heartbeat(true, NEXT.revision());
+        heartbeat(true, NEXT.revision());
+        commitBarrier(NEXT.revision());
+        whileApplying = () -> {
+            loop.pass(10_000);
+            assertThat(isConfirmed()).isFalse();
+        };
+
+        metadata.show(NEXT);
+        loop.pass(100);
+
+        assertThat(isConfirmed()).isTrue();
     }
 
     @Test
