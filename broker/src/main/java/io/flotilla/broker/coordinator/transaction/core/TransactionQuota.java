@@ -43,6 +43,11 @@ public final class TransactionQuota {
         return !usage.admits(owner, 0);
     }
 
+    /** Whether the owner may take less than a 32nd of the limit. */
+    boolean isNearlyFull(long owner) {
+        return !usage.admits(owner, limitBytes / 32);
+    }
+
     boolean admitsId(long owner, String id) {
         return usage.admits(owner, bytes(id));
     }

@@ -19,9 +19,10 @@ final class TransactionalIds {
     private static final int DECISION_RECORDS_MAX = 1_000;
     private static final int DECISION_BYTES_MAX = 4 << 20;
 
-    /** A pool's live ids can look superseded, so each job keeps this many, or this fraction of the shard's ids. */
+    /** A pool's live ids can look superseded, so each job keeps this many. */
     private static final int SUPERSEDED_KEPT_MIN = 16;
 
+    /** A job keeps this fraction of the shard's ids, too, unless so many jobs do that the quota is nearly full. */
     private static final int SUPERSEDED_KEPT_DIVISOR = 64;
 
     private final TransactionQuota quota;
@@ -82,7 +83,7 @@ final class TransactionalIds {
     /** A superseded id of the new id's job that their owner no longer has room for. */
     @Nullable
     String replacedBy(long owner, String newId, long nowMs) {
-        int kept = Math.max(SUPERSEDED_KEPT_MIN, size() / SUPERSEDED_KEPT_DIVISOR);
+        int kept = Math.max(SUPERSEDED_KEPT_MIN, quota.isNearlyFull(owner) ? 0 : size() / SUPERSEDED_KEPT_DIVISOR);
         TransactionalIdState oldest = serial.oldestSuperseded(owner, newId, kept);
         return oldest != null && nowMs - oldest.updatedMs() >= quota.supersededRetentionMs(owner) ? oldest.id() : null;
     }

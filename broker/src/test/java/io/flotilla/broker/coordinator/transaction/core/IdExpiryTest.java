@@ -23,8 +23,8 @@ class IdExpiryTest {
     private static final int TIMEOUT_MS = 60_000;
     private static final TransactionSettings SETTINGS = new TransactionSettings(TIMEOUT_MS, 7 * 24 * HOUR_MS);
 
-    private final TransactionQuota quota = new TransactionQuota(QuotaUsage.singleThreaded(1_000_000));
-    private final List<Shard> shards = Stream.generate(Shard::new).limit(5).toList();
+    private TransactionQuota quota = new TransactionQuota(QuotaUsage.singleThreaded(1_000_000));
+    private List<Shard> shards = Stream.generate(Shard::new).limit(5).toList();
     private long nowMs = HOUR_MS;
     private long spareId;
     private long owner = 1;
@@ -157,6 +157,23 @@ class IdExpiryTest {
         }
 
         assertThat(IntStream.range(0, 10)).allMatch(job -> exists("sink" + job + "-0-145"));
+    }
+
+    @Test
+    void manyJobsShareALargerQuota() {
+        quota = new TransactionQuota(QuotaUsage.singleThreaded(3_000_000));
+        shards = List.of(new Shard());
+        subtasks = 1;
+        checkpointIntervalMs = 50;
+
+        for (int checkpoint = 1; checkpoint <= 60; checkpoint++) {
+            for (int job = 0; job < 100; job++) {
+                runJob("sink" + job, checkpoint, checkpoint, true);
+            }
+        }
+        runJob("late", 1, 20, true);
+
+        assertThat(IntStream.range(0, 100)).allMatch(job -> exists("sink" + job + "-0-45"));
     }
 
     @Test
