@@ -1,10 +1,13 @@
 package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.common.ClusterOptions;
+import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FeatureDescription;
+import io.flotilla.client.FeatureDescription.BrokerFeatures;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
@@ -57,9 +60,28 @@ public final class FeaturesCommand implements Callable<Integer> {
                 int now = admin.upgradeFeatures(level);
                 spec.commandLine().getOut().println("the cluster runs at feature level " + now);
                 spec.commandLine().getOut().flush();
+                if (level == 0) {
+                    checkNoBrokerIsBehind(admin.describeFeatures(), now);
+                }
             }
         }
         return 0;
+    }
+
+    private static void checkNoBrokerIsBehind(FeatureDescription features, int reached) throws CommandFailure {
+        int highest = features.brokers().stream()
+                .mapToInt(BrokerFeatures::maxLevel)
+                .max()
+                .orElse(reached);
+        if (reached < highest) {
+            List<Integer> behind = features.brokers().stream()
+                    .filter(broker -> broker.maxLevel() < highest)
+                    .map(BrokerFeatures::brokerId)
+                    .toList();
+            throw new CommandFailure("feature level " + highest + " is not enabled, because brokers " + behind
+                    + " last ran an older version. Upgrade or decommission them, and repeat this command; or pass"
+                    + " --level " + reached + " to stay there");
+        }
     }
 
     private static Table table(FeatureDescription features) {

@@ -53,10 +53,14 @@ class RetiredBrokerUpgradeTest {
                     "broker 3 is fenced",
                     Duration.ofMinutes(1),
                     () -> CLUSTER.admin().describeCluster().brokers().get(2).fenced());
-            assertThat(CLUSTER.admin().upgradeFeatures(0)).isEqualTo(FeatureRange.SECURITY);
+            InProcessCommand heldBack = upgradeFeatures();
+            assertThat(heldBack.output()).contains("runs at feature level " + FeatureRange.SECURITY, "brokers [3]");
+            assertThat(heldBack.code()).isEqualTo(1);
 
             assertThat(decommission().output()).contains("broker 3 is drained", "flotilla features --upgrade");
-            assertThat(CLUSTER.admin().upgradeFeatures(0)).isEqualTo(FeatureRange.CURRENT.max());
+            InProcessCommand upgraded = upgradeFeatures();
+            assertThat(upgraded.output()).contains("runs at feature level " + FeatureRange.CURRENT.max());
+            assertThat(upgraded.code()).isZero();
             assertThat(decommission().output()).contains("broker 3 is unregistered");
 
             assertThat(CLUSTER.admin().describeQuorum().voters()).hasSize(2);
@@ -72,6 +76,10 @@ class RetiredBrokerUpgradeTest {
             load.awaitMore(100);
             load.verify().assertNoFailures().assertIntact();
         }
+    }
+
+    private static InProcessCommand upgradeFeatures() {
+        return InProcessCommand.run("features", CLUSTER.client(1), "--upgrade");
     }
 
     private static InProcessCommand decommission() {
