@@ -147,7 +147,7 @@ final class SaslSession {
             return switch (mechanism) {
                 case Authenticator.PLAIN -> plain(token);
                 case Authenticator.OAUTHBEARER -> bearer(new OAuthBearerClientInitialResponse(token));
-                case Authenticator.GSSAPI -> security.authenticator().ticketStep(host, () -> gssapi(token));
+                case Authenticator.GSSAPI -> gssapi(token);
                 default -> scram(token);
             };
         } catch (SaslException | KafkaException | IllegalArgumentException | GeneralSecurityException e) {

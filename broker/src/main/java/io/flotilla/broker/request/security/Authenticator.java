@@ -180,11 +180,6 @@ public final class Authenticator {
         return settings.kerberos().orElseThrow();
     }
 
-    /** Runs a step of a GSSAPI exchange, unless the address has failed too often. Call it within {@link #attempt}. */
-    public <T> T ticketStep(String host, Supplier<T> step) {
-        return throttle.run(host, step);
-    }
-
     /** As in Kafka, the session outlives the ticket. Call it within {@link #attempt}. */
     public Identity ofTicket(String client) {
         return new Identity(principal(client, kerberos(), "sasl.kerberos.principal.to.local.rules"), () -> true);

@@ -16,6 +16,9 @@ import java.util.function.Supplier;
  * Limits a listener's failed logins. The limit for each user at an address bounds the guesses at one password. The
  * higher one for the address bounds the cost of trying many names, and exempts those that have logged in from there. A
  * refused attempt counts against neither, so one failing client cannot use up its address's limit. Thread-safe.
+ *
+ * <p>Kerberos tickets are not limited. They cannot be guessed, and are cheap to refuse. A refused ticket names no user,
+ * so a limit would apply to every client at the address.
  */
 final class LoginThrottle {
     static final int USER_BURST = 20;
@@ -58,18 +61,6 @@ final class LoginThrottle {
             return result;
         } catch (FlotillaException e) {
             users.spend(key, USER_FAILURE_NANOS, clock.nanos());
-            throw onFailure(host, e);
-        }
-    }
-
-    /** For a check that does not know who the client claims to be, so that only the address's limit applies. */
-    <T> T run(String host, Supplier<T> check) {
-        if (isThrottled(host)) {
-            throw throttled(host);
-        }
-        try {
-            return check.get();
-        } catch (FlotillaException e) {
             throw onFailure(host, e);
         }
     }

@@ -44,14 +44,6 @@ class LoginThrottleTest {
         assertThat(checks).isEqualTo(LoginThrottle.ADDRESS_BURST + LoginThrottle.USER_BURST);
     }
 
-    @Test
-    void checksWithoutANameCountAgainstTheAddress() {
-        for (int i = 0; i < 200; i++) {
-            assertThatThrownBy(() -> throttle.run(HOST, this::reject)).isInstanceOf(FlotillaException.class);
-        }
-        assertThat(checks).isEqualTo(LoginThrottle.ADDRESS_BURST);
-    }
-
     private void failWithManyNames() {
         for (int i = 0; i < 200; i++) {
             assertThat(failAs("user-" + i)).isInstanceOf(FlotillaException.class);

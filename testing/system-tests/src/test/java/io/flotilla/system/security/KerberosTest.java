@@ -223,6 +223,22 @@ class KerberosTest {
         node.awaitOutput("Request is a replay");
     }
 
+    @Test
+    void clientWithABadTicketDoesNotAffectOthersAtItsAddress() throws Exception {
+        byte[] ticket = Arrays.copyOf(as("bob", () -> client().evaluateChallenge(new byte[0])), 40);
+        for (int attempt = 0; attempt < 300; attempt++) {
+            try (var socket = new KafkaSocket(inside)) {
+                handshake(socket, 1);
+                assertThat(authenticate(socket, ticket).errorMessage()).contains("ticket was refused");
+            }
+        }
+
+        try (var socket = new KafkaSocket(inside)) {
+            logIn(socket, "alice");
+            assertThat(topics(socket)).containsExactly("orders");
+        }
+    }
+
     /** kafka-python logs in this way. */
     @Test
     void withoutRequestHeadersTheLastTokenGetsNoResponse() throws Exception {
