@@ -43,7 +43,7 @@ final class CoordinatorHost implements MetadataListener {
 
     CoordinatorHost(BrokerContext base) {
         this.base = base;
-        services.add(base.relay.service());
+        services.add(base.relay.service(base.budget.limitBytes() / 8));
         channels.add(base.relayChannels);
     }
 

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,9 +46,13 @@ public final class GrpcRelay {
         listeners.add(listener);
     }
 
-    /** For the internal listener. */
-    public ServerServiceDefinition service() {
-        return GrpcRelayService.definition(channels, this::peers);
+    /**
+     * For the internal listener.
+     *
+     * @param heldBytesMax for the responses that wait for their callers
+     */
+    public ServerServiceDefinition service(long heldBytesMax) {
+        return GrpcRelayService.definition(channels, this::peers, new RelayMemory(heldBytesMax));
     }
 
     Optional<Channel> channelTo(Endpoint target) {
@@ -72,7 +75,9 @@ public final class GrpcRelay {
         channels.discardIfFailed(dialled);
         Channel channel = channels.to(dialled);
         var responded = new CompletableFuture<Boolean>();
-        CallTimeout.set(ProbeServiceGrpc.newStub(relay == null ? channel : GrpcRelayService.through(channel, target)), PROBE_TIMEOUT_MS)
+        CallTimeout.set(
+                        ProbeServiceGrpc.newStub(relay == null ? channel : GrpcRelayService.through(channel, target)),
+                        PROBE_TIMEOUT_MS)
                 .whoAreYou(WhoAreYouRequest.getDefaultInstance(), new StreamObserver<>() {
                     @Override
                     public void onNext(WhoAreYouResponse response) {}

@@ -20,8 +20,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -58,23 +58,26 @@ final class GrpcRelayService {
                 return MetadataUtils.newAttachHeadersInterceptor(headers)
                         .interceptCall(
                                 renamed(method, RELAY.getFullMethodName()),
-                                options.getDeadline() == null
-                                        ? CallTimeout.set(options, STREAM_MS_MAX)
-                                        : options,
+                                options.getDeadline() == null ? CallTimeout.set(options, STREAM_MS_MAX) : options,
                                 next);
             }
         });
     }
 
     /** @param peers the only targets that the service dials */
-    static ServerServiceDefinition definition(GrpcChannels channels, Supplier<List<Endpoint>> peers) {
+    static ServerServiceDefinition definition(
+            GrpcChannels channels, Supplier<List<Endpoint>> peers, RelayMemory memory) {
         return ServerServiceDefinition.builder(SERVICE)
-                .addMethod(RELAY, (call, headers) -> start(call, headers, channels, peers.get()))
+                .addMethod(RELAY, (call, headers) -> start(call, headers, channels, peers.get(), memory))
                 .build();
     }
 
     private static ServerCall.Listener<byte[]> start(
-            ServerCall<byte[], byte[]> inbound, Metadata headers, GrpcChannels channels, List<Endpoint> peers) {
+            ServerCall<byte[], byte[]> inbound,
+            Metadata headers,
+            GrpcChannels channels,
+            List<Endpoint> peers,
+            RelayMemory memory) {
         String method = headers.get(METHOD);
         String named = headers.get(TARGET);
         Endpoint target = peers.stream()
@@ -91,7 +94,7 @@ final class GrpcRelayService {
         headers.discardAll(METHOD);
         ManagedChannel channel = channels.to(target);
         CallOptions options = CallOptions.DEFAULT.withMaxInboundMessageSize(GrpcPeerClient.RESPONSE_BYTES_MAX);
-        var call = new RelayedCall(inbound, channel.newCall(renamed(RELAY, method), options));
+        var call = new RelayedCall(inbound, channel.newCall(renamed(RELAY, method), options), memory);
         call.start(headers, failure -> channels.failed(target, channel, failure));
         return call;
     }
@@ -106,8 +109,15 @@ final class GrpcRelayService {
         private final ClientCall<byte[], byte[]> outbound;
         private final AtomicBoolean requestsPaused = new AtomicBoolean();
         private final AtomicBoolean responsesPaused = new AtomicBoolean();
+        private final RelayMemory memory;
 
-        RelayedCall(ServerCall<byte[], byte[]> inbound, ClientCall<byte[], byte[]> outbound) {
+        /** The size of the response that the caller's transport has not taken yet. */
+        private final AtomicInteger heldBytes = new AtomicInteger();
+
+        private volatile boolean ended;
+
+        RelayedCall(ServerCall<byte[], byte[]> inbound, ClientCall<byte[], byte[]> outbound, RelayMemory memory) {
+            this.memory = memory;
             this.inbound = inbound;
             this.outbound = outbound;
         }
@@ -134,7 +144,22 @@ final class GrpcRelayService {
 
         @Override
         public void onCancel() {
-            outbound.cancel("the caller has cancelled the relayed call", null);
+            end();
+        }
+
+        @Override
+        public void onComplete() {
+            end();
+        }
+
+        private void end() {
+            ended = true;
+            releaseResponse();
+            outbound.cancel("the relayed call has ended", null);
+        }
+
+        private void releaseResponse() {
+            memory.release(heldBytes.getAndSet(0));
         }
 
         @Override
@@ -150,12 +175,14 @@ final class GrpcRelayService {
 
         private void resumeResponses() {
             if (responsesPaused.getAndSet(false)) {
+                releaseResponse();
                 outbound.request(1);
             }
         }
 
         private final class Responses extends ClientCall.Listener<byte[]> {
             private final Consumer<Throwable> onFailure;
+            private boolean dropped;
 
             Responses(Consumer<Throwable> onFailure) {
                 this.onFailure = onFailure;
@@ -168,6 +195,18 @@ final class GrpcRelayService {
 
             @Override
             public void onMessage(byte[] response) {
+                dropped = !memory.tryHold(response.length);
+                if (dropped) {
+                    inbound.close(
+                            Status.UNAVAILABLE.withDescription("the relay has no memory for the response"),
+                            new Metadata());
+                    return;
+                }
+                heldBytes.set(response.length);
+                if (ended) {
+                    releaseResponse();
+                    return;
+                }
                 inbound.sendMessage(response);
                 responsesPaused.set(true);
                 if (inbound.isReady()) {
@@ -182,6 +221,9 @@ final class GrpcRelayService {
 
             @Override
             public void onClose(Status status, Metadata trailers) {
+                if (dropped) {
+                    return;
+                }
                 if (!status.isOk()) {
                     onFailure.accept(status.asRuntimeException(trailers));
                 }

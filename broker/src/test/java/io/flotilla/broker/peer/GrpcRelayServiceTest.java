@@ -3,6 +3,8 @@ package io.flotilla.broker.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.broker.request.rpc.PeerChannelOptions;
 import io.flotilla.model.error.ErrorCode;
@@ -12,6 +14,8 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.EnlistRequest;
 import io.flotilla.proto.internal.v1.EnlistResponse;
 import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Server;
@@ -25,10 +29,12 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +42,7 @@ import org.junit.jupiter.api.Timeout;
 /** A caller, a relay and a target on real connections. */
 @Timeout(120)
 class GrpcRelayServiceTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final Metadata.Key<String> CALLER = Metadata.Key.of("caller", Metadata.ASCII_STRING_MARSHALLER);
 
     private final List<Server> servers = new ArrayList<>();
@@ -44,8 +51,9 @@ class GrpcRelayServiceTest {
             .usePlaintext()
             .build());
     private final List<Endpoint> peers = new CopyOnWriteArrayList<>();
-    private final CompletableFuture<Served> served = new CompletableFuture<>();
+    private volatile CompletableFuture<Served> served = new CompletableFuture<>();
     private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
+    private final RelayMemory memory = new RelayMemory(1 << 20);
     private final Endpoint target;
     private final Endpoint relay;
 
@@ -63,7 +71,7 @@ class GrpcRelayServiceTest {
                                         })
                                 .startCall(call, headers))
                 .build());
-        relay = listen(GrpcRelayService.definition(channels, () -> peers));
+        relay = listen(GrpcRelayService.definition(channels, () -> peers, memory));
         peers.add(target);
     }
 
@@ -116,6 +124,30 @@ class GrpcRelayServiceTest {
     }
 
     @Test
+    void responsesForASlowCallerAreBounded() throws Exception {
+        var slow = GrpcRelayService.through(channels.to(relay), target)
+                .newCall(TransactionCoordinationServiceGrpc.getEnlistMethod(), CallOptions.DEFAULT);
+        slow.start(new ClientCall.Listener<>() {}, new Metadata());
+        slow.sendMessage(EnlistRequest.getDefaultInstance());
+        slow.halfClose();
+        respond(2 * ListenerOptions.WINDOW_BYTES);
+        Awaitility.await().atMost(TIMEOUT).until(() -> memory.heldBytes() > 0);
+
+        assertThat(statusOfCall(100_000)).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(statusOfCall(100)).isEqualTo(Status.Code.OK);
+
+        slow.cancel("the caller gives up", null);
+        Awaitility.await().atMost(TIMEOUT).until(() -> memory.heldBytes() == 0);
+    }
+
+    @Test
+    void responseMayBeAsLargeAsInADirectCall() throws Exception {
+        assertThat(statusOfCall(GrpcPeerClient.RESPONSE_BYTES_MAX - 100)).isEqualTo(Status.Code.OK);
+
+        Awaitility.await().atMost(TIMEOUT).until(() -> memory.heldBytes() == 0);
+    }
+
+    @Test
     void onlyBrokersAreDialled() {
         peers.clear();
 
@@ -125,11 +157,33 @@ class GrpcRelayServiceTest {
         assertThat(served).isNotDone();
     }
 
+    private Status.Code statusOfCall(int responseBytes) throws Exception {
+        var responses = call("c1");
+        respond(responseBytes);
+        return responses
+                .handle((all, failure) -> failure == null ? Status.OK : Status.fromThrowable(failure))
+                .get()
+                .getCode();
+    }
+
+    private void respond(int bytes) throws Exception {
+        var padding = UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFrom(new byte[bytes]));
+        var responses = served.get().responses();
+        served = new CompletableFuture<>();
+        responses.onNext(EnlistResponse.newBuilder()
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(100, padding.build())
+                        .build())
+                .build());
+        responses.onCompleted();
+    }
+
     private CompletableFuture<List<EnlistResponse>> call(String clusterId) {
         var headers = new Metadata();
         headers.put(CALLER, "alice");
         var result = new CompletableFuture<List<EnlistResponse>>();
         TransactionCoordinationServiceGrpc.newStub(GrpcRelayService.through(channels.to(relay), target))
+                .withMaxInboundMessageSize(GrpcPeerClient.RESPONSE_BYTES_MAX)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .enlist(EnlistRequest.newBuilder().setClusterId(clusterId).build(), new StreamObserver<>() {
                     private final List<EnlistResponse> received = new ArrayList<>();
