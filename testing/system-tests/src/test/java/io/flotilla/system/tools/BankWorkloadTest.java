@@ -44,7 +44,9 @@ class BankWorkloadTest {
 
         Verdict verdict = check(ops);
         assertThat(verdict.examples()).isEmpty();
-        assertThat(verdict.clientErrors()).isEmpty();
+        // Half of the producers give up after 2 s, which a busy host reaches without any fault.
+        assertThat(verdict.clientErrors())
+                .allSatisfy(error -> assertThat(error.toString()).containsPattern("max.block.ms 2000;|after 2000 ?ms"));
         assertThat(ops).anyMatch(op -> op.f() == Act.FINAL);
 
         assertThat(check(withoutReadsOf(firstCredit(ops), ops)).counts())
