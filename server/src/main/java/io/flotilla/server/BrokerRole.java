@@ -64,6 +64,7 @@ final class BrokerRole implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerRole.class);
     private static final int LEAVE_SECONDS_MAX = 35;
     private static final long STOP_MS_MAX = 10_000;
+    private static final int REPLICAS_STOPPED_PER_MS_MIN = 2;
     private static final long FIRST_RETENTION_MS = 30_000;
     private static final int MOVE_TICK_MS = 50;
     private static final int VOTERS_TICK_MS = 200;
@@ -112,7 +113,9 @@ final class BrokerRole implements AutoCloseable {
                 STOP_MS_MAX);
     }
 
-    /** @param stopMsMax how long to wait for partitions to stop; after that, no clean shutdown marker is written */
+    /**
+     * @param stopMsMax how long to wait for a few partitions to stop; after that, no clean shutdown marker is written
+     */
     static BrokerRole open(
             BrokerContext base,
             UnaryOperator<Disk> disks,
@@ -457,8 +460,9 @@ final class BrokerRole implements AutoCloseable {
     }
 
     private boolean stopPartitions() {
+        long timeoutMs = stopMsMax + base.registry.all().size() / REPLICAS_STOPPED_PER_MS_MIN;
         try {
-            broker.stop().toCompletableFuture().get(stopMsMax, TimeUnit.MILLISECONDS);
+            broker.stop().toCompletableFuture().get(timeoutMs, TimeUnit.MILLISECONDS);
             return true;
         } catch (ExecutionException | TimeoutException e) {
             LOG.warn("some partitions did not stop cleanly; their logs will be recovered on restart", e);
