@@ -19,9 +19,18 @@ public final class NodeDirectories {
     /** Marks a directory from the start of a restore until all the node's directories are complete. */
     static final String RESTORE_MARKER = "restore-in-progress";
 
-    /** The file of {@code storage format} is configuration, like server.properties. */
+    /**
+     * The file of {@code storage format} is configuration, like server.properties. A metadata folder that is not in use
+     * may hold the halt of a start without the right disk, which must not halt the restored node.
+     */
     private static final Set<String> NOT_DATA = Set.of(
-            LOCK, RESTORE_MARKER, "lost+found", "bootstrap.properties", "metadata-ballast", RemotePorts.CACHE_FOLDER);
+            LOCK,
+            RESTORE_MARKER,
+            "lost+found",
+            "bootstrap.properties",
+            "metadata-ballast",
+            RemotePorts.CACHE_FOLDER,
+            NodeConfig.METADATA_FOLDER);
 
     /** Empty on a controller-only node. */
     final List<Path> logs;

@@ -30,6 +30,7 @@ public final class NodeRestore {
     public static final int GENERATION_MAX = 1_000;
 
     private static final int PROBE_TIMEOUT_MS = 1_000;
+    private static final String USED_VOTERS = "restored-voters";
 
     private final NodeConfig config;
     private final NodeDirectories directories;
@@ -92,6 +93,7 @@ public final class NodeRestore {
             Optional<Voter> own = self(voters);
             if (own.isPresent()) {
                 checkAddress(own.get());
+                checkOtherVoters(cluster, generation, voters);
             }
             refuseRunningControllers(config, voters);
             begin(directories.all(), Integer.toString(generation));
@@ -108,6 +110,8 @@ public final class NodeRestore {
             }
             if (Files.isWritable(folder)) {
                 DurableFiles.replace(usedGenerationFile(), generation + "\n");
+                DurableFiles.replace(
+                        folder.resolve(USED_VOTERS), own.isPresent() ? usedVoters(generation, voters) : "");
             }
             NodeDirectories.finishRestore(directories.all());
             List<String> notes = new ArrayList<>();
@@ -145,6 +149,26 @@ public final class NodeRestore {
             throw new IOException("the backup has the voter " + own + ", but this node is not a controller at that"
                     + " address; omit --keep-voters, and set controller.quorum.voters on every voter");
         }
+    }
+
+    /**
+     * Voters with different lists can form two quorums. Sees only the restores that wrote to this copy of the backup.
+     */
+    private void checkOtherVoters(ClusterBackup cluster, int generation, List<Voter> voters) throws IOException {
+        for (int other : cluster.nodes().keySet()) {
+            Path file = ClusterBackup.folder(backup, other).resolve(USED_VOTERS);
+            String used = other != config.nodeId() && Files.exists(file) ? Files.readString(file) : "";
+            if (used.startsWith(generation + " ") && !used.equals(usedVoters(generation, voters))) {
+                throw new IOException("node " + other + " was restored with the voters "
+                        + used.substring(used.indexOf(' ')).strip() + ", but this node would get " + voters
+                        + ", and they could form two quorums. Give this node the same voters. Or empty the restored"
+                        + " nodes, and restore all with --generation " + (generation + 1) + " and the same options");
+            }
+        }
+    }
+
+    private static String usedVoters(int generation, List<Voter> voters) {
+        return generation + " " + voters.stream().map(Voter::id).sorted().toList() + "\n";
     }
 
     private Path usedGenerationFile() {

@@ -57,7 +57,7 @@ public record NodeConfig(
 
     private static final int PROBE_TIMEOUT_MS_MIN = 200;
     private static final String HIDDEN = "[hidden]";
-    private static final String METADATA_FOLDER = "__metadata";
+    public static final String METADATA_FOLDER = "__metadata";
 
     /**
      * The node's bound and advertised endpoints.

@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
@@ -23,6 +25,7 @@ import io.flotilla.model.security.ScramUser;
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.ReceivedRecord;
+import io.flotilla.quorum.raft.storage.HaltMarker;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubQueue;
 import io.flotilla.testkit.internal.Await;
@@ -250,6 +253,51 @@ class BackupRestoreTest {
         assertThat(fails(tool.restore(2, backup, "--generation=1"))).contains("--override " + key);
         succeeds(tool.restore(2, backup, "--generation=1", "--override", key + "=" + voters));
 
+        assertThat(cluster.start().admin().listTopics()).contains("orders");
+    }
+
+    @Test
+    void votersWithDifferentListsAreRefused() throws IOException {
+        cluster = open(InProcessCluster.ofNodes(2, Map.of("controlled.shutdown.enable", "false")))
+                .start();
+        tool = new BackupTool(cluster);
+        cluster.stop(1, 2);
+        for (int id : List.of(1, 2)) {
+            succeeds(tool.create(id, backup));
+            tool.loseDisk(id);
+        }
+        String alone =
+                "controller.quorum.voters=1@127.0.0.1:" + cluster.layout().raftPort(1);
+        succeeds(tool.restore(1, backup, "--generation=1", "--override", alone));
+
+        assertThat(fails(tool.restore(2, backup, "--generation=1", "--keep-voters")))
+                .contains("node 1 was restored with the voters [1]", "--generation 2");
+        assertThat(cluster.data(2)).doesNotExist();
+
+        tool.loseDisk(1);
+        succeeds(tool.restore(2, backup, "--generation=2", "--keep-voters"));
+        succeeds(tool.restore(1, backup, "--generation=2", "--keep-voters"));
+    }
+
+    @Test
+    void haltOfAStartWithoutTheMetadataDiskIsNotRestored() throws IOException {
+        cluster = open(InProcessCluster.ofNodes(1, Map.of())).start();
+        tool = new BackupTool(cluster);
+        cluster.createTopic(new NewTopic("orders", 1, 1));
+        cluster.stop(1);
+        Path added = cluster.home(1).resolve("added");
+        Map<String, String> twoDisks = Map.of("log.dirs", added + "," + cluster.data(1));
+        tool.configure(1, false, twoDisks);
+        cluster.startInOrder(1);
+        cluster.stop(1);
+        new HaltMarker(0, "the other disk is not mounted").write(added.resolve("__metadata"));
+        succeeds(tool.create(1, backup));
+        tool.loseDisk(1);
+        MoreFiles.deleteRecursively(added, RecursiveDeleteOption.ALLOW_INSECURE);
+
+        succeeds(tool.restore(1, backup, "--generation=1"));
+
+        tool.configure(1, false, twoDisks);
         assertThat(cluster.start().admin().listTopics()).contains("orders");
     }
 
