@@ -59,6 +59,12 @@ for id in $voters; do
     healthy=false
   fi
 done
+for id in $(found_ids); do
+  if [ -n "$voters" ] && [[ ${node_roles_at[$id]} == *controller* && $voters != *" $id "* ]]; then
+    say "warning: controller $id is not a voter, so it adds no redundancy. To add it:" \
+      "$bin_dir/flotilla metadata-quorum add-controller --controller-id $id --endpoint ${node_internal[$id]}"
+  fi
+done
 under=$("$flotilla" topics "${connection[@]}" --describe --under-replicated-partitions)
 if [ -n "$under" ]; then
   say ""
