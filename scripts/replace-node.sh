@@ -251,6 +251,7 @@ if [ ${#missing[@]} -ge ${#keepers[@]} ]; then
     is_lost "$id" || refuse "the quorum has no majority without voter $id; bring its host back, or if it is lost too, add --node $id"
   done
   $accept_loss || refuse "the quorum has no majority without the voters ${missing[*]}. If one can return with its disk, start it." \
+    "If you have recovered a voter already, run start-cluster.sh first, so that the brokers learn the new voters." \
     "Otherwise read \"What a recovery loses\" in docs/operate/recovery.md, and add --accept-data-loss"
 fi
 

@@ -88,7 +88,8 @@ final class StaleMetadataCheck {
                         + " restored from a copy or emptied. Using it would lose acknowledged records. Put the current"
                         + " metadata directory back, or if it is lost, run on one voter only:"
                         + " flotilla metadata-quorum recover --metadata-dir %s --accept-data-loss"
-                        + " (docs/operate/recovery.md, \"Restore the metadata from a copy\")")
+                        + " (docs/operate/recovery.md, \"Restore the metadata from a copy\"). If another voter has been"
+                        + " recovered, replace this one instead")
                 .formatted(logsOwner, missing, directory, revision, directory);
         new HaltMarker(revision, reason).write(directory);
         return reason;

@@ -114,7 +114,8 @@ final class BrokerStreams {
                                         ErrorCode.STALE_BROKER_EPOCH,
                                         "broker " + request.getBrokerId() + " is " + known + ", not with epoch "
                                                 + request.getBrokerEpoch()
-                                                + "; a newer incarnation has replaced this process")))
+                                                + "; a newer incarnation has replaced this process, or a recovery of"
+                                                + " the metadata has lost its registration")))
                 .build());
     }
 

@@ -65,7 +65,7 @@ final class Findings {
 
     private String leaderless() {
         String complete = state.isr().isEmpty() && state.elr().isEmpty()
-                ? "no replica is known to be complete"
+                ? "no replica is known to be complete, so it needs an unclean election (docs/operate/recovery.md)"
                 : "the complete replicas are on brokers " + complete() + ": "
                         + String.join(
                                 ", ",
@@ -85,7 +85,9 @@ final class Findings {
         return "Broker " + replica + " is missing from the ISR "
                 + since(earlier -> !earlier.isr().contains(replica))
                 + "; it is " + brokerState(replica)
-                + (image.brokers().eligible(replica) ? " and will join once it has caught up." : ".");
+                + (image.brokers().eligible(replica) && state.hasLeader()
+                        ? " and will join once it has caught up."
+                        : ".");
     }
 
     private String brokerState(int broker) {

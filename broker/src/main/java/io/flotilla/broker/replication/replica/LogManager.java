@@ -143,6 +143,13 @@ public final class LogManager {
         if (marks.isEmpty() && failure != null) {
             throw failure;
         }
+        if (!marks.stream().allMatch(DirectoryMark::unused)) {
+            directories.stream()
+                    .filter(LogDirectory::isUnused)
+                    .forEach(directory -> LOG.warn(
+                            "log directory {} is empty. If it held logs, or its disk is not mounted, they count as lost",
+                            directory.name()));
+        }
         return marks;
     }
 
