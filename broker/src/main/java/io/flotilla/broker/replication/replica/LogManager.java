@@ -147,7 +147,7 @@ public final class LogManager {
             directories.stream()
                     .filter(LogDirectory::isUnused)
                     .forEach(directory -> LOG.warn(
-                            "log directory {} is empty. If it held logs, or its disk is not mounted, they count as lost",
+                            "log directory {} is empty, or its disk is not mounted; its former logs count as lost",
                             directory.name()));
         }
         return marks;
