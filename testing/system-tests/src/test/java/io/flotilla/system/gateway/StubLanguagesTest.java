@@ -85,6 +85,8 @@ class StubLanguagesTest {
     @BeforeEach
     void restartKilledNodes() {
         CLUSTER.nodes().stream().filter(node -> !node.isRunning()).forEach(NodeProcess::start);
+        // Right after a kill, the other nodes still describe the dead one as in sync.
+        IntStream.rangeClosed(1, CLUSTER.nodes().size()).forEach(CLUSTER::awaitNodeReady);
         CLUSTER.awaitFullIsr();
         CLUSTER.awaitVotersInSync();
     }

@@ -2,6 +2,7 @@ package io.flotilla.system.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.client.Admin;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.NewTopic;
@@ -54,7 +55,10 @@ class ManyTopicsTest {
             List<NewTopic> topics = IntStream.range(from, Math.min(TOPICS, from + TOPICS_AT_ONCE))
                     .mapToObj(number -> new NewTopic(name(number), PARTITIONS, 3))
                     .toList();
-            CLUSTER.admin().createTopics(topics).forEach(TopicResult::orThrow);
+            // The fixture's client gives up after 5 s.
+            try (Admin admin = new Admin(CLUSTER.config(Map.of()))) {
+                admin.createTopics(topics).forEach(TopicResult::orThrow);
+            }
         }
         lap(TOPICS + " topics x " + PARTITIONS + " partitions x 3 replicas acknowledged");
         Await.untilNoneMissing(TIMEOUT, ManyTopicsTest::unserved);

@@ -129,6 +129,7 @@ class LogDirsTest {
         CLUSTER.node(victim).kill();
         repair.run();
         CLUSTER.node(victim).start();
+        CLUSTER.awaitNodeReady(victim);
         CLUSTER.awaitFullIsr();
         assertThat(CLUSTER.awaitEqualReplicas(name)).hasSize(PARTITIONS * 3);
     }
