@@ -14,6 +14,8 @@
 #   helm-test
 #   upgrade         change a server key, which replaces each pod in turn
 #   delete-pod      delete the active controller's pod
+#   evict           cut a ready node off, which must block evictions until it is in sync again (unplanned)
+#   grow-volumes    raise persistence.size, which must replace no pod
 #   delete-volume   kill the active controller, and delete its volume (unplanned)
 #   scale-up        to four brokers
 #   scale-down      back to three
@@ -28,7 +30,8 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-all=(image invalid-values install helm-test upgrade delete-pod delete-volume scale-up scale-down kubectl-scale rollback secrets restart-all verify)
+all=(image invalid-values install helm-test upgrade delete-pod evict grow-volumes delete-volume scale-up scale-down kubectl-scale rollback
+  secrets restart-all verify)
 tls=false keep=false requested=() steps=()
 for argument in "$@"; do
   case $argument in

@@ -103,13 +103,50 @@ delete_pod() {
   await_healthy 3
 }
 
+container_of() { nodes ".[$1 - 1].status.containerStatuses[0].containerID" | cut -d / -f 3; }
+
+# evict ID [QUERY]: as kubectl drain does.
+evict() {
+  jq -n "{apiVersion: \"policy/v1\", kind: \"Eviction\", metadata: {name: \"flotilla-$1\"}}" |
+    kubectl create --raw "/api/v1/namespaces/$NAMESPACE/pods/flotilla-$1/eviction${2:-}" --filename -
+}
+
+# blackhole add|delete: between node 3 and the other nodes. The kubelet and the guard still reach it.
+blackhole() {
+  local address pid
+  pid=$(ctr --namespace k8s.io tasks list | awk -v id="$(container_of 3)" '$1 == id { print $2 }')
+  for address in $(nodes '.[:2][].status.podIP'); do nsenter --target "$pid" --net ip route "$1" blackhole "$address"; done
+}
+
+evict_pod() {
+  await 120 "an allowed eviction" evict 1 '?dryRun=All'
+  blackhole add
+  await 120 "a refused eviction" fails "disruption budget" evict 1 '?dryRun=All'
+  equals '[true,true,true]' nodes 'map(.status.containerStatuses[0].ready)'
+  blackhole delete
+  await 180 "the eviction" evict 1
+  await_healthy 3
+}
+
+# The local volumes have no driver that would grow them, so only their claims change.
+grow_volumes() {
+  local pods size=$(($(kubectl get pvc data-flotilla-1 --output 'jsonpath={.spec.resources.requests.storage}' | tr -d Gi) + 10))Gi
+  pods=$(voter_pods)
+  upgrade --set "persistence.size=$size"
+  equals "$size $size $size" kubectl get pvc data-flotilla-{1,2,3} --output 'jsonpath={.items[*].spec.resources.requests.storage}'
+  equals "$size" kubectl get statefulset flotilla --output 'jsonpath={.spec.volumeClaimTemplates[0].spec.resources.requests.storage}'
+  quietly kubectl rollout status statefulset/flotilla --timeout 10m
+  await_healthy 3
+  equals "$pods" voter_pods
+}
+
 delete_volume() {
   local id volume
   id=$(active_controller)
   volume=$(volume_of "$id")
   delete pvc "data-flotilla-$id" --wait=false
   # A node that loses its disk does not shut down in order.
-  ctr --namespace k8s.io tasks kill --signal KILL "$(nodes ".[$id - 1].status.containerStatuses[0].containerID" | cut -d / -f 3)"
+  ctr --namespace k8s.io tasks kill --signal KILL "$(container_of "$id")"
   delete pod "flotilla-$id" --now
   await_healthy 3
   [ "$(volume_of "$id")" != "$volume" ] || die "node $id still has its old volume"
@@ -199,6 +236,8 @@ for step in "${@:2}"; do
     helm-test) under_load planned run_helm_test ;;
     upgrade) under_load planned roll_out_config ;;
     delete-pod) under_load planned delete_pod ;;
+    evict) under_load unplanned evict_pod ;;
+    grow-volumes) under_load planned grow_volumes ;;
     delete-volume) under_load unplanned delete_volume ;;
     scale-up) under_load planned scale_up ;;
     scale-down) under_load planned scale_down ;;
