@@ -2,7 +2,7 @@ package io.flotilla.cli.node;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.flotilla.broker.remote.format.RemoteObjectDump;
+import io.flotilla.broker.remote.tiering.RemoteObjectDump;
 import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;
 import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.broker.storage.dump.DumpEntry;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.flotilla.broker.remote.format.RemoteObjectFormat;
+import io.flotilla.broker.remote.tiering.RemoteObjectFormat;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.directory.DirectorySettings;
 import io.flotilla.broker.storage.directory.LogDirectory;

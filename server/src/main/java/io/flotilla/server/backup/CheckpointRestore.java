@@ -1,7 +1,7 @@
 package io.flotilla.server.backup;
 
-import io.flotilla.broker.remote.save.LogRestore;
-import io.flotilla.broker.remote.save.SavedLogs;
+import io.flotilla.broker.remote.backup.LogRestore;
+import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.directory.DirectorySettings;
 import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;

@@ -1,12 +1,12 @@
 package io.flotilla.server.backup;
 
 import com.google.common.collect.Iterables;
-import io.flotilla.broker.remote.catalog.CheckpointKey;
-import io.flotilla.broker.remote.catalog.Checkpoints;
-import io.flotilla.broker.remote.format.RemoteObjectFormat;
-import io.flotilla.broker.remote.save.SavedLogs;
+import io.flotilla.broker.remote.backup.CheckpointKey;
+import io.flotilla.broker.remote.backup.Checkpoints;
+import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
+import io.flotilla.broker.remote.tiering.RemoteObjectFormat;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.BatchCheck;

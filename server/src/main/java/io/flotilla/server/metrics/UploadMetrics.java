@@ -1,6 +1,6 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.broker.remote.upload.RemoteLogManager;
+import io.flotilla.broker.remote.tiering.RemoteLogManager;
 import java.util.Map;
 
 /** The tiered partitions that this broker leads. Thread-safe. */

@@ -3,8 +3,8 @@ package io.flotilla.server.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.remote.catalog.CheckpointKey;
-import io.flotilla.broker.remote.catalog.Checkpoints;
+import io.flotilla.broker.remote.backup.CheckpointKey;
+import io.flotilla.broker.remote.backup.Checkpoints;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.RemoteSettings;
 import io.flotilla.model.delta.MetadataRecord;

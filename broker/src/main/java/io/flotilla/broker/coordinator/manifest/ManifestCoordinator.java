@@ -8,7 +8,7 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
 import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.remote.manifest.ManifestClient;
+import io.flotilla.broker.remote.tiering.ManifestClient;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.error.FlotillaError;

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
 import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
-import io.flotilla.broker.remote.manifest.ManifestClient;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
+import io.flotilla.broker.remote.tiering.ManifestClient;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
@@ -80,7 +81,7 @@ final class ManifestFixture implements ObjectStore {
         long revision = broker.image().revision() + 1;
         broker.change(
                 new MetadataRecord.TopicTieringSet(partition.topic(), new TopicTiering(revision, TreePMap.empty())));
-        id = ManifestClient.id(partition, revision);
+        id = TieredLog.manifestId(partition, revision);
         open(epoch);
     }
 

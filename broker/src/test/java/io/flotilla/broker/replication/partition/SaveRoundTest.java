@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.loop.SimulatedLoop;
-import io.flotilla.broker.remote.save.LogSaver;
-import io.flotilla.broker.remote.save.MemoryStore;
-import io.flotilla.broker.remote.save.SaveRound;
-import io.flotilla.broker.remote.save.SavedLogs;
+import io.flotilla.broker.remote.backup.LogSaver;
+import io.flotilla.broker.remote.backup.MemoryStore;
+import io.flotilla.broker.remote.backup.SaveRound;
+import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.store.RemoteSettings;

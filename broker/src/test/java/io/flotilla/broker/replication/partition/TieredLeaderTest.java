@@ -2,9 +2,9 @@ package io.flotilla.broker.replication.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.remote.format.RemoteObjectFormat;
 import io.flotilla.broker.remote.store.ObjectKeys;
-import io.flotilla.broker.remote.upload.RemoteLogManager;
+import io.flotilla.broker.remote.tiering.RemoteLogManager;
+import io.flotilla.broker.remote.tiering.RemoteObjectFormat;
 import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.FinishedOffsets;

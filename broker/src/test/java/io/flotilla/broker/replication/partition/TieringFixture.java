@@ -1,13 +1,13 @@
 package io.flotilla.broker.replication.partition;
 
 import io.flotilla.broker.loop.SimulatedLoop;
-import io.flotilla.broker.remote.manifest.ManifestClient;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.store.RemoteSettings;
-import io.flotilla.broker.remote.upload.RemoteLogManager;
+import io.flotilla.broker.remote.tiering.ManifestClient;
+import io.flotilla.broker.remote.tiering.RemoteLogManager;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.context.TieringConfig;
 import io.flotilla.model.error.ErrorCode;

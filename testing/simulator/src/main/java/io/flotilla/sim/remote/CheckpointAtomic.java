@@ -4,7 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
 import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
-import io.flotilla.broker.remote.catalog.CheckpointKey;
+import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.RecordReader;

@@ -1,7 +1,7 @@
 package io.flotilla.sim.remote;
 
-import io.flotilla.broker.remote.catalog.CheckpointKey;
-import io.flotilla.broker.remote.catalog.Checkpoints;
+import io.flotilla.broker.remote.backup.CheckpointKey;
+import io.flotilla.broker.remote.backup.Checkpoints;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;

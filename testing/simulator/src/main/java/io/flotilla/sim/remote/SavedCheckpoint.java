@@ -1,8 +1,8 @@
 package io.flotilla.sim.remote;
 
-import io.flotilla.broker.remote.catalog.CheckpointKey;
-import io.flotilla.broker.remote.catalog.Checkpoints;
-import io.flotilla.broker.remote.save.SavedLogs;
+import io.flotilla.broker.remote.backup.CheckpointKey;
+import io.flotilla.broker.remote.backup.Checkpoints;
+import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;

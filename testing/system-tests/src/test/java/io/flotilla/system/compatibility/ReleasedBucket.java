@@ -2,7 +2,7 @@ package io.flotilla.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.remote.catalog.CheckpointKey;
+import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.RemoteFixture;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import io.flotilla.broker.remote.catalog.CheckpointKey;
+import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.system.hosts.SshHosts.Result;
 import io.flotilla.system.support.RemoteFixture;
 import io.flotilla.testkit.internal.Await;

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Iterables;
 import com.google.common.io.MoreFiles;
-import io.flotilla.broker.remote.catalog.CheckpointKey;
+import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.Kv;
 import io.flotilla.client.NewTopic;

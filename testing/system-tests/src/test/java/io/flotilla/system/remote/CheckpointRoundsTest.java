@@ -3,9 +3,9 @@ package io.flotilla.system.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
-import io.flotilla.broker.remote.catalog.CheckpointKey;
-import io.flotilla.broker.remote.catalog.Checkpoints;
-import io.flotilla.broker.remote.save.SavedLogs;
+import io.flotilla.broker.remote.backup.CheckpointKey;
+import io.flotilla.broker.remote.backup.Checkpoints;
+import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.RemoteSettings;
 import io.flotilla.client.NewTopic;

@@ -2,7 +2,7 @@ package io.flotilla.system.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.remote.catalog.CheckpointKey;
+import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.client.Kv;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.RemoteFixture;

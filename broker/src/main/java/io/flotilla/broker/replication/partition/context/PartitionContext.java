@@ -2,7 +2,6 @@ package io.flotilla.broker.replication.partition.context;
 
 import io.flotilla.broker.loop.Loop;
 import io.flotilla.broker.loop.LoopMember;
-import io.flotilla.broker.remote.manifest.ManifestClient;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.AppendedRange;
@@ -184,7 +183,7 @@ public final class PartitionContext {
                 setTiered(TieredLog.NONE);
             }
         } else if (leader != null || !tiered().isLoading()) {
-            ManifestId manifest = ManifestClient.id(id, config.revision());
+            ManifestId manifest = TieredLog.manifestId(id, config.revision());
             setTiered(new TieredLog(manifest, null));
             if (leader != null) {
                 tieredLeader = new TieredLeader(this, leader, manifest, config);

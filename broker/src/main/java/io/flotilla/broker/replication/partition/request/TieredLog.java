@@ -4,6 +4,8 @@ import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.EpochStart;
 import io.flotilla.proto.internal.v1.ManifestId;
 import io.flotilla.proto.internal.v1.ManifestSummary;
@@ -30,6 +32,14 @@ public record TieredLog(
 
     public TieredLog(@Nullable ManifestId id, @Nullable ManifestSummary summary) {
         this(id, summary, null);
+    }
+
+    public static ManifestId manifestId(PartitionId partition, long tieredRevision) {
+        return ManifestId.newBuilder()
+                .setTopicId(Ids.bytes(partition.topic()))
+                .setPartition(partition.partition())
+                .setTieredRevision(tieredRevision)
+                .build();
     }
 
     public boolean isTiered() {

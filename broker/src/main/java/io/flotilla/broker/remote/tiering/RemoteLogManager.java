@@ -1,0 +1,138 @@
+package io.flotilla.broker.remote.tiering;
+
+import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.broker.remote.store.RemotePorts;
+import io.flotilla.broker.replication.partition.context.TieredLeader;
+import io.flotilla.broker.replication.partition.request.RemoteReader;
+import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.time.Clock;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a {@link PartitionTask} for each tiered partition that this broker leads. Thread-safe; its state is confined to
+ * the remote loop.
+ */
+public final class RemoteLogManager {
+    private static final Logger LOG = LoggerFactory.getLogger(RemoteLogManager.class);
+    private static final int UPLOADS_MAX = 4;
+    private static final int MANIFEST_REQUESTS_MAX = 64;
+    private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    final RemotePorts ports;
+    final ManifestClient manifests;
+    final RemoteReader reader;
+    final Supplier<Optional<ObjectKeys>> generation;
+    final Supplier<UUID> uuids;
+    final Clock clock;
+    final Permits uploads;
+    final Permits requests;
+
+    /** Shared, so that an outage costs the same with any number of partitions. */
+    final Backoff storeBackoff = new Backoff(new Backoff.Limits(100, 10_000));
+
+    final AtomicLong uploadedBytes = new AtomicLong();
+
+    private final AtomicLong failures = new AtomicLong();
+    private final Map<TieredLeader, PartitionTask> tasks = new LinkedHashMap<>();
+    private volatile Map<String, TopicStats> stats = Map.of();
+    private long nextWarningNanos;
+    private boolean scheduled;
+
+    /**
+     * The partitions of a topic that this broker leads.
+     *
+     * @param lagBytes committed, and not uploaded
+     * @param lagNanos the longest time for which an upload has been due, or a manifest not open
+     */
+    public record TopicStats(long remoteBytes, long lagBytes, long lagNanos) {
+        TopicStats plus(TopicStats other) {
+            return new TopicStats(
+                    remoteBytes + other.remoteBytes, lagBytes + other.lagBytes, Math.max(lagNanos, other.lagNanos));
+        }
+    }
+
+    /** @param generation empty while this broker must not write to the store */
+    public RemoteLogManager(
+            RemotePorts ports,
+            ManifestClient manifests,
+            RemoteReader reader,
+            Supplier<Optional<ObjectKeys>> generation,
+            Supplier<UUID> uuids,
+            Clock clock) {
+        this.ports = ports;
+        this.manifests = manifests;
+        this.reader = reader;
+        this.generation = generation;
+        this.uuids = uuids;
+        this.clock = clock;
+        this.uploads = new Permits(ports.loop(), UPLOADS_MAX);
+        this.requests = new Permits(ports.loop(), MANIFEST_REQUESTS_MAX);
+        this.nextWarningNanos = clock.nanos();
+    }
+
+    /** Called when a leader starts, ends or has work. */
+    public void onChange(TieredLeader leader) {
+        ports.loop().execute(() -> {
+            if (leader.isEnded()) {
+                tasks.remove(leader);
+            } else {
+                tasks.computeIfAbsent(leader, started -> new PartitionTask(this, started))
+                        .onChange();
+                schedule();
+            }
+        });
+    }
+
+    private void schedule() {
+        if (!scheduled && !tasks.isEmpty()) {
+            scheduled = true;
+            ports.loop().after(TimeUnit.MILLISECONDS.toNanos(ports.settings().taskIntervalMs()), this::onInterval);
+        }
+    }
+
+    private void onInterval() {
+        Map<String, TopicStats> topics = new TreeMap<>();
+        tasks.forEach((leader, task) -> topics.merge(leader.config().topic(), task.onInterval(), TopicStats::plus));
+        stats = topics;
+        scheduled = false;
+        schedule();
+    }
+
+    void onFailure(String operation, TieredLeader leader, Throwable cause) {
+        if (leader.isEnded()) {
+            return;
+        }
+        failures.incrementAndGet();
+        if (clock.nanos() - nextWarningNanos >= 0) {
+            nextWarningNanos = clock.nanos() + WARNING_INTERVAL_NANOS;
+            LOG.warn(
+                    "Failed to {} of {}-{}; retrying, and keeping its local segments: {}",
+                    operation,
+                    leader.config().topic(),
+                    leader.id().partition(),
+                    cause.getMessage());
+        }
+    }
+
+    /** By topic, as of the last task interval. */
+    public Map<String, TopicStats> stats() {
+        return stats;
+    }
+
+    public long uploadedBytes() {
+        return uploadedBytes.get();
+    }
+
+    public long failures() {
+        return failures.get();
+    }
+}

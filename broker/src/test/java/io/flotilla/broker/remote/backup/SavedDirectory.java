@@ -1,0 +1,177 @@
+package io.flotilla.broker.remote.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.loop.SimulatedLoop;
+import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.broker.storage.Batches;
+import io.flotilla.broker.storage.FlushTask;
+import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.cleaner.CleanerThrottler;
+import io.flotilla.broker.storage.cleaner.LogCleaner;
+import io.flotilla.broker.storage.directory.DirectorySettings;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.broker.storage.producer.ProducerLimits;
+import io.flotilla.model.disk.Disk;
+import io.flotilla.model.id.DirectoryId;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.proto.internal.v1.SavedLog;
+import io.flotilla.sim.disk.SimulatedDisk;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Logs on a simulated disk, and their checkpoints. Only the objects of the last checkpoint are kept. */
+final class SavedDirectory {
+    static final ObjectKeys KEYS = new ObjectKeys("cluster", "0-a");
+    private static final TopicId TOPIC = new TopicId(new UUID(1, 1));
+
+    final MemoryStore store = new MemoryStore();
+    final SavedLogs source = new SavedLogs(store, KEYS);
+    final SimulatedDisk disk = new SimulatedDisk("leader");
+    final LogDirectory directory = open(disk);
+    final SimulatedLoop clock = new SimulatedLoop();
+    final Set<PartitionId> stale = new HashSet<>();
+    private final Packs packs;
+    LogUploads uploads;
+    Checkpoint last = Checkpoint.getDefaultInstance();
+    private long round;
+
+    SavedDirectory(int partitions, int packBytes) {
+        var nonces = new AtomicInteger();
+        packs = new Packs(store, packBytes, () -> new UUID(0, nonces.incrementAndGet()), new LongAdder());
+        Map<PartitionId, String> names = new TreeMap<>();
+        IntStream.range(0, partitions).forEach(i -> names.put(id(i), "t"));
+        directory.create(names);
+        names.keySet().forEach(directory::recoverLog);
+        directory.completeRecovery();
+        changeLeader();
+    }
+
+    private static LogDirectory open(Disk disk) {
+        var config = new LogConfig(2_000, 200, ProducerLimits.DEFAULT);
+        return LogDirectory.open(
+                disk,
+                new DirectorySettings("cluster", 1, new DirectoryId(new UUID(2, 2)), config),
+                Runnable::run,
+                failure -> {
+                    throw new AssertionError(failure);
+                });
+    }
+
+    static PartitionId id(int partition) {
+        return new PartitionId(TOPIC, partition);
+    }
+
+    PartitionLog log(int partition) {
+        return directory.openLogs().get(id(partition));
+    }
+
+    void append(int partition, int valueBytes) {
+        PartitionLog log = log(partition);
+        log.appendAsLeader(Batches.ofBytes(valueBytes), Math.max(0, log.lastEpoch()), 1_000);
+    }
+
+    void changeLeader() {
+        uploads = new LogUploads(packs, KEYS, Runnable::run);
+    }
+
+    long uploadedBytes() {
+        return packs.uploadedBytes().sum();
+    }
+
+    /** Compacts the logs, and deletes the segments that they have dropped. */
+    void clean() {
+        for (PartitionLog log : directory.openLogs().values()) {
+            FlushTask flush = log.beginSync();
+            flush.run();
+            log.completeSync(flush);
+            log.updateHighWatermark(log.logEnd());
+            log.compaction().advanceMarkerCleanup(log.compaction().cleanedOffset());
+        }
+        new LogCleaner(List.of(directory), 1 << 16, CleanerThrottler.UNLIMITED, clock).cleanDirtyLogs();
+        directory.openLogs().values().forEach(PartitionLog::installCleanedSegments);
+        for (int i = 0; i < 2; i++) {
+            clock.pass(100_000);
+            directory.releaseUnusedResources(clock.nanos());
+        }
+    }
+
+    void prepare() {
+        uploads.begin(++round, last, directory.openLogs().keySet()).join();
+        for (int steps = 0; uploads.uploadBacklog(mark()).join(); steps++) {
+            assertThat(steps).isLessThan(100);
+        }
+    }
+
+    List<LogMark> mark() {
+        List<LogMark> marks = new ArrayList<>();
+        directory
+                .openLogs()
+                .forEach((id, log) -> uploads.mark(
+                                id,
+                                log,
+                                log.logStart(),
+                                log.logEnd(),
+                                () -> log.producers().encodeBelow(log.logStart(), 0))
+                        .ifPresent(marks::add));
+        return marks;
+    }
+
+    SaveRound.Saved upload(List<LogMark> marks) {
+        return uploads.upload(directory.openLogs().keySet(), stale, marks).join();
+    }
+
+    void commit(SaveRound.Saved saved) {
+        last = Checkpoint.newBuilder()
+                .setNumber(round)
+                .setTimeMs(round)
+                .addAllIndexes(saved.indexes())
+                .build();
+        Set<String> named = new HashSet<>();
+        Stream.concat(saved.indexes().stream(), saved().stream().flatMap(log -> SavedLogs.ranges(log).stream()))
+                .forEach(range -> named.add(KEYS.backup() + range.getName()));
+        store.objects.keySet().retainAll(named);
+    }
+
+    void checkpoint() {
+        prepare();
+        commit(upload(mark()));
+    }
+
+    List<SavedLog> saved() {
+        List<SavedLog> logs = new ArrayList<>();
+        source.forEach(last, logs::add).join();
+        return logs;
+    }
+
+    /** The logs of the last checkpoint, after a restore and a power loss. */
+    List<PartitionLog> restore() {
+        var empty = new SimulatedDisk("restored");
+        LogDirectory target = open(empty);
+        LogRestore.run(source, empty, target, topic -> TopicImage.empty("t", topic), saved(), Runnable::run)
+                .join();
+        target.close();
+        empty.crash(new Random(round));
+        assertThat(empty.list("")).noneMatch(name -> name.endsWith(LogFileNames.TEMPORARY));
+        LogDirectory reopened = open(empty);
+        List<PartitionLog> logs =
+                reopened.logs().stream().sorted().map(reopened::recoverLog).toList();
+        assertThat(reopened.lost()).isEmpty();
+        return logs;
+    }
+}
