@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * callback may still be running.
  */
 public interface ObjectStore {
+    /** The most entries that one listing returns. */
+    int PAGE_ENTRIES = 1_000;
+
     /** The bytes of a new object. A store may open it several times, expects the same bytes, and closes it. */
     @FunctionalInterface
     interface Content {

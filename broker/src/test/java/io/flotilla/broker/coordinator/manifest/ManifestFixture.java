@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
 import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
+import io.flotilla.broker.remote.store.MemoryStore;
 import io.flotilla.broker.remote.store.ObjectKeys;
-import io.flotilla.broker.remote.store.ObjectStore;
-import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.remote.tiering.ManifestClient;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.model.delta.MetadataRecord;
@@ -22,27 +21,23 @@ import io.flotilla.proto.internal.v1.RemoteObject;
 import io.flotilla.proto.internal.v1.RemoteStorageOperation;
 import io.flotilla.proto.internal.v1.RetainedCheckpoints;
 import io.flotilla.proto.internal.v1.TrimManifest;
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.pcollections.TreePMap;
 
 /** Broker 1, which coordinates the manifest of the tiered partition orders-0, and a bucket of empty objects. */
-final class ManifestFixture implements ObjectStore {
+final class ManifestFixture {
     static final String FIRST = "0-a";
     static final int OBJECTS_MAX = 2_000;
 
     final RuntimeFixture broker = new RuntimeFixture(InternalTopic.REMOTE);
-    final NavigableSet<String> bucket = new TreeSet<>();
-    final Map<String, Content> contents = new TreeMap<>();
+    final MemoryStore store = new MemoryStore();
+    final NavigableSet<String> bucket = store.objects.navigableKeySet();
     final Set<String> undeletable = new TreeSet<>();
     final List<RemoteStorageOperation> proposals = new ArrayList<>();
     final ManifestCoordinator coordinator =
@@ -51,14 +46,14 @@ final class ManifestFixture implements ObjectStore {
     final CurrentGeneration generation = new CurrentGeneration(
             1,
             new CurrentGeneration.Ports(
-                    this,
+                    store,
                     broker::image,
                     () -> CompletableFuture.completedFuture(true),
                     operation -> CompletableFuture.completedFuture(proposals.add(operation)),
                     UUID::randomUUID));
     final Heartbeats heartbeats = new Heartbeats(
-            broker.image().clusterId(), generation, this, broker.ports().clock());
-    final ObjectCleaner cleaner = new ObjectCleaner(coordinator, generation, heartbeats, this, Runnable::run);
+            broker.image().clusterId(), generation, store, broker.ports().clock());
+    final ObjectCleaner cleaner = new ObjectCleaner(coordinator, generation, heartbeats, store, Runnable::run);
     final PartitionId partition = new PartitionId(
             broker.image().topics().named("orders").orElseThrow().id(), 0);
     ManifestId id;
@@ -66,6 +61,7 @@ final class ManifestFixture implements ObjectStore {
     private long nonce = -1;
 
     ManifestFixture() {
+        store.refuses = undeletable::contains;
         broker.listen(coordinator).atFeatureLevel(FeatureRange.REMOTE_STORAGE).elect(1);
         setGenerations(FIRST, List.of(), List.of());
         enableTiering();
@@ -73,7 +69,7 @@ final class ManifestFixture implements ObjectStore {
 
     void setGenerations(String current, List<String> inherited, List<String> adopted) {
         broker.change(new MetadataRecord.RemoteGenerationsSet(new RemoteGenerations(current, inherited, adopted)));
-        bucket.add(keys(current).marker());
+        store.add(keys(current).marker());
         await(generation.poll());
     }
 
@@ -100,7 +96,7 @@ final class ManifestFixture implements ObjectStore {
                 .setSizeBytes(100)
                 .addEpochs(EpochStart.newBuilder().setEpoch(epoch).setStartOffset(base))
                 .build();
-        bucket.add(key(object));
+        store.add(key(object));
         return object;
     }
 
@@ -152,57 +148,5 @@ final class ManifestFixture implements ObjectStore {
         broker.advanceMs(1);
         assertThat(future).isDone();
         return future.join();
-    }
-
-    @Override
-    public CompletableFuture<Void> put(String key, long sizeBytes, Content content) {
-        contents.put(key, content);
-        bucket.add(key);
-        return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public <T> CompletableFuture<T> get(String key, long position, long length, ObjectStore.Reader<T> reader) {
-        try (InputStream bytes =
-                contents.getOrDefault(key, InputStream::nullInputStream).open()) {
-            return bucket.contains(key)
-                    ? CompletableFuture.completedFuture(reader.read(bytes))
-                    : CompletableFuture.failedFuture(
-                            new ObjectStoreException(ObjectStoreException.Kind.NOT_FOUND, key, null));
-        } catch (IOException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-    }
-
-    @Override
-    public CompletableFuture<List<ObjectStore.Entry>> list(String folder, String startAfter) {
-        return CompletableFuture.completedFuture(bucket.tailSet(startAfter, false).stream()
-                .filter(key -> key.startsWith(folder))
-                .limit(1_000)
-                .map(key -> new ObjectStore.Entry(key, 0))
-                .toList());
-    }
-
-    @Override
-    public CompletableFuture<List<String>> listFolders(String folder) {
-        return CompletableFuture.completedFuture(bucket.stream()
-                .map(key -> key.substring(folder.length(), key.indexOf('/', folder.length())))
-                .distinct()
-                .toList());
-    }
-
-    @Override
-    public CompletableFuture<Void> delete(String key) {
-        if (undeletable.contains(key)) {
-            return CompletableFuture.failedFuture(
-                    new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, key, null));
-        }
-        bucket.remove(key);
-        return CompletableFuture.completedFuture(null);
-    }
-
-    @Override
-    public String uri(String key) {
-        return key;
     }
 }

@@ -100,7 +100,7 @@ class ObjectCleanerTest {
             shard.upload(30, 40);
         }
         String unknown = shard.keys(FIRST).logs() + "notes.txt";
-        shard.bucket.add(unknown);
+        shard.store.add(unknown);
         shard.trim(40);
         shard.undeletable.addAll(List.of(locked, lockedOrphan));
 
@@ -116,7 +116,8 @@ class ObjectCleanerTest {
         String live = shard.add(10, 20);
         shard.upload(20, 30);
         String checkpoint = shard.keys("1-b").checkpoints() + "1";
-        shard.bucket.addAll(List.of(checkpoint, shard.keys("1-b").backup() + "pack"));
+        shard.store.add(checkpoint);
+        shard.store.add(shard.keys("1-b").backup() + "pack");
         shard.setGenerations("2-c", List.of(FIRST, "1-b"), List.of());
         List<String> before = List.copyOf(shard.bucket);
         shard.trim(10);
@@ -162,7 +163,7 @@ class ObjectCleanerTest {
     @Test
     void neitherACorruptHeartbeatNorAnotherStoreShowsThatAGenerationIsUnused() {
         shard.setGenerations("1-b", List.of(FIRST), List.of());
-        shard.bucket.add(shard.keys(FIRST).heartbeat());
+        shard.store.add(shard.keys(FIRST).heartbeat());
         assertThatThrownBy(shard.heartbeats.requireUnused(List.of(FIRST))::join).hasMessageContaining("is corrupt");
 
         shard.bucket.clear();

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.clock.CapturedLog;
 import io.flotilla.broker.membership.metadata.Cluster;
+import io.flotilla.broker.remote.store.MemoryStore;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.RemotePorts;
@@ -46,7 +47,7 @@ class CheckpointSchedulerTest implements Clock {
     private static final ObjectKeys KEYS = new ObjectKeys("c1", "1-a");
 
     private final SimulatedLoop loop = new SimulatedLoop();
-    private final MapStore store = new MapStore();
+    private final MemoryStore store = new MemoryStore();
     private final Checkpoints checkpoints = new Checkpoints(store, KEYS);
     private final List<CheckpointStepRequest> requests = new ArrayList<>();
     private final Map<CheckpointPhase, Runnable> onceDuring = new EnumMap<>(CheckpointPhase.class);

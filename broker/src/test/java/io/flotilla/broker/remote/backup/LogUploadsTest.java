@@ -137,7 +137,7 @@ class LogUploadsTest {
     void backlogSurvivesFailedRounds() {
         var leader = new SavedDirectory(1, 4_000);
         IntStream.range(0, 200).forEach(i -> leader.append(0, 1_500));
-        leader.store.failsPut = () -> leader.store.puts == 80;
+        leader.store.losesResponse = key -> leader.store.puts == 80;
         assertThatThrownBy(leader::prepare).hasMessageContaining("UNAVAILABLE");
         leader.checkpoint();
 

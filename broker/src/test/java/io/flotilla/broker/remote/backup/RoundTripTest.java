@@ -48,7 +48,7 @@ class RoundTripTest {
         leader.log(COMPACTED)
                 .configure(LogSettings.of(Map.of(
                         "cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01", "delete.retention.ms", "0")));
-        leader.store.failsPut = () -> random.nextInt(60) == 0;
+        leader.store.losesResponse = key -> random.nextInt(60) == 0;
         int restores = 0;
         for (int round = 0; round < 60; round++) {
             try {

@@ -3,6 +3,7 @@ package io.flotilla.broker.remote.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.loop.SimulatedLoop;
+import io.flotilla.broker.remote.store.MemoryStore;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.storage.Batches;
 import io.flotilla.broker.storage.FlushTask;
@@ -52,6 +53,7 @@ final class SavedDirectory {
     private long round;
 
     SavedDirectory(int partitions, int packBytes) {
+        store.breaksConnections = true;
         var nonces = new AtomicInteger();
         packs = new Packs(store, packBytes, () -> new UUID(0, nonces.incrementAndGet()), new LongAdder());
         Map<PartitionId, String> names = new TreeMap<>();

@@ -1,6 +1,6 @@
 package io.flotilla.broker.remote.tiering;
 
-import static io.flotilla.broker.remote.tiering.FakeBucket.ID;
+import static io.flotilla.broker.remote.tiering.TieredHistory.ID;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class RemoteReadsTest {
     private final SimulatedLoop loop = new SimulatedLoop();
     private SimulatedDisk disk = new SimulatedDisk("cache");
-    private final FakeBucket bucket = new FakeBucket(loop);
+    private final TieredHistory history = new TieredHistory(loop);
     private RemoteReads reads = open(1 << 30, 0);
     private int roundTrips;
 
@@ -39,11 +39,11 @@ class RemoteReadsTest {
         addObjects(10, 64, 10);
         readAll();
 
-        assertThat(bucket.bytesRead)
-                .isEqualTo(bucket.objects.values().stream()
+        assertThat(history.store.bytesRead)
+                .isEqualTo(history.store.objects.values().stream()
                         .mapToLong(bytes -> bytes.length)
                         .sum());
-        assertThat(bucket.requests).isLessThan(640 / 10);
+        assertThat(history.store.gets).isLessThan(640 / 10);
         assertThat(roundTrips).as("a plain download takes 10").isLessThanOrEqualTo(14);
     }
 
@@ -55,13 +55,13 @@ class RemoteReadsTest {
         read(80);
         loop.pass(1_000);
 
-        assertThat(bucket.requests).isEqualTo(3);
+        assertThat(history.store.gets).isEqualTo(3);
     }
 
     @Test
     void readAheadStopsAtTheLocalLog() {
         addObjects(1, 64, 10);
-        bucket.end = 10;
+        history.end = 10;
         readAll();
         loop.pass(1_000);
 
@@ -78,7 +78,7 @@ class RemoteReadsTest {
                 assertThat(disk.list("").size() * 8_000).isLessThan(1 << 20);
             }
         }
-        assertThat(bucket.bytesRead).isLessThan(640 * 8_000 * 5 / 4);
+        assertThat(history.store.bytesRead).isLessThan(640 * 8_000 * 5 / 4);
     }
 
     @Test
@@ -126,7 +126,7 @@ class RemoteReadsTest {
     @Test
     void brokenResponseLeavesNoFileBehind() {
         addObjects(1, 20, 10);
-        bucket.breaks = true;
+        history.store.breaksConnections = true;
         readAll();
 
         assertThat(disk.list("")).hasSize(20);
@@ -135,22 +135,22 @@ class RemoteReadsTest {
     @Test
     void corruptChunkNamesItsObjectAndSparesItsNeighbours() {
         addObjects(1, 8, 100);
-        bucket.objects.firstEntry().getValue()[bucket.manifest.get(0).getSizeBytes() / 2 - 10] ^= 1;
+        history.store.objects.firstEntry().getValue()[history.manifest.get(0).getSizeBytes() / 2 - 10] ^= 1;
         LongStream.of(0, 2, 4, 8).forEach(this::read);
 
         assertThat(failure(6).message())
                 .contains(
-                        bucket.uri(bucket.objects.firstKey()) + " is corrupt",
+                        history.store.uri(history.store.objects.firstKey()) + " is corrupt",
                         "offset 6 of partition orders-" + ID.getPartition());
     }
 
     @Test
     void truncatedOrExchangedObjectIsNamed() {
         addObjects(3, 2, 100);
-        List<String> keys = List.copyOf(bucket.objects.keySet());
+        List<String> keys = List.copyOf(history.store.objects.keySet());
         read(0);
-        bucket.objects.put(keys.get(0), new byte[10]);
-        bucket.objects.put(keys.get(1), bucket.objects.get(keys.get(2)));
+        history.store.objects.put(keys.get(0), new byte[10]);
+        history.store.objects.put(keys.get(1), history.store.objects.get(keys.get(2)));
 
         assertThat(failure(2).message()).contains(keys.get(0), "truncated");
         assertThat(failure(4).message()).contains(keys.get(1), "footer of another object");
@@ -160,19 +160,19 @@ class RemoteReadsTest {
     void missingObjectIsLostOnlyIfTheManifestStillNamesIt() {
         addObjects(1, 8, 10);
         read(0);
-        String key = bucket.objects.pollFirstEntry().getKey();
+        String key = history.store.objects.pollFirstEntry().getKey();
         assertThat(failure(4).message()).contains(key);
         assertThat(failure(4).retryAfterMs()).isPositive();
-        assertThat(bucket.requests).isEqualTo(3);
+        assertThat(history.store.gets).isEqualTo(3);
 
-        bucket.manifest.clear();
+        history.manifest.clear();
         assertThat(failure(8).retryAfterMs()).isZero();
     }
 
     @Test
     void downloadOutlivesTheReadThatTimedOut() {
         addObjects(1, 1, 10);
-        bucket.delayMs = 10_000;
+        history.delayMs = 10_000;
         assertThat(failure(0).message()).contains("no response");
         loop.pass(20_000);
 
@@ -186,7 +186,7 @@ class RemoteReadsTest {
                 .mapToObj(i -> reads.chunk(ID, 2 * i, 0))
                 .toList();
         loop.run();
-        assertThat(bucket.inFlight).isEqualTo(DownloadQueue.RUNNING_MAX);
+        assertThat(history.store.inFlight).isEqualTo(DownloadQueue.RUNNING_MAX);
 
         loop.pass(1_000);
         assertThat(all).allSatisfy(chunk -> assertThat(chunk).isCompleted());
@@ -230,7 +230,7 @@ class RemoteReadsTest {
 
     @Test
     void abortWhoseMarkerIsInALaterObjectAppliesFromItsFirstOffset() {
-        bucket.addObject(
+        history.addObject(
                 2,
                 10,
                 offset -> 1,
@@ -248,7 +248,7 @@ class RemoteReadsTest {
     void timeLookupsMatchAScanFromEveryStartOffset() {
         long[] times = new Random(1).longs(48, 1, 40).toArray();
         for (int i = 0; i < 6; i++) {
-            bucket.addObject(4, 1, offset -> times[(int) offset]);
+            history.addObject(4, 1, offset -> times[(int) offset]);
         }
         for (int from = 0; from < times.length; from++) {
             for (long timeMs : new long[] {0, 20, 35, 38, 40}) {
@@ -267,24 +267,30 @@ class RemoteReadsTest {
     }
 
     private RemoteReads open(long cacheBytes, long freeBytesMin) {
-        var ports =
-                new RemotePorts(bucket, new RemoteSettings(1 << 20, 1, 1, cacheBytes, 0, 0), loop, loop, () -> disk);
+        var ports = new RemotePorts(
+                history.store, new RemoteSettings(1 << 20, 1, 1, cacheBytes, 0, 0), loop, loop, () -> disk);
         return new RemoteReads(new RemoteReads.Ports(
-                "cluster", ports, bucket, new LogReaders(loop, loop), loop, id -> Optional.of("orders"), freeBytesMin));
+                "cluster",
+                ports,
+                history,
+                new LogReaders(loop, loop),
+                loop,
+                id -> Optional.of("orders"),
+                freeBytesMin));
     }
 
     private void addObjects(int count, int chunks, int valueBytes) {
         for (int i = 0; i < count; i++) {
-            bucket.addObject(chunks, valueBytes, offset -> 1);
+            history.addObject(chunks, valueBytes, offset -> 1);
         }
     }
 
     private void readAll() {
-        LongStream.range(0, bucket.end).forEach(this::read);
+        LongStream.range(0, history.end).forEach(this::read);
     }
 
     private LogView read(long offset) {
-        LogView view = await(reads.chunk(ID, offset, bucket.end));
+        LogView view = await(reads.chunk(ID, offset, history.end));
         try (LogSlice slice = view.read(offset, 1, Long.MAX_VALUE)) {
             assertThat(slice.baseOffset()).isEqualTo(offset / 2 * 2);
             assertThat(BatchCheck.storedRegion(slice.copy())).isNull();
@@ -293,7 +299,7 @@ class RemoteReadsTest {
     }
 
     private FlotillaError failure(long offset) {
-        Throwable failure = await(reads.chunk(ID, offset, bucket.end).handle((view, thrown) -> thrown));
+        Throwable failure = await(reads.chunk(ID, offset, history.end).handle((view, thrown) -> thrown));
         FlotillaError error = ((FlotillaException) failure).error();
         assertThat(error.code()).isEqualTo(ErrorCode.KAFKA_STORAGE_ERROR);
         return error;

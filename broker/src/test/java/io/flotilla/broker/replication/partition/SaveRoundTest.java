@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.remote.backup.LogSaver;
-import io.flotilla.broker.remote.backup.MemoryStore;
 import io.flotilla.broker.remote.backup.SaveRound;
 import io.flotilla.broker.remote.backup.SavedLogs;
+import io.flotilla.broker.remote.store.MemoryStore;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.store.RemoteSettings;

@@ -84,7 +84,7 @@ class TieredLeaderTest {
         produce(leader, 9);
         tier(NO_LOCAL);
         remote.intervals(3);
-        assertThat(remote.puts).isZero();
+        assertThat(remote.store.puts).isZero();
         assertThat(leader.log().logStart()).isZero();
 
         produce(leader, 9);
@@ -147,7 +147,7 @@ class TieredLeaderTest {
         remote.dropsResponse = request -> false;
         remote.intervals(3);
         assertThat(manifest.end).isEqualTo(100);
-        assertThat(manifest.objects).hasSize(remote.puts);
+        assertThat(manifest.objects).hasSize(remote.store.puts);
     }
 
     @Test
@@ -168,7 +168,7 @@ class TieredLeaderTest {
         remote.intervals(3);
 
         assertThat(remoteBytes()).isEqualTo(log);
-        assertThat(remote.bucket).hasSize(manifest.objects.size() + 1);
+        assertThat(remote.store.objects).hasSize(manifest.objects.size() + 1);
         assertThat(leader.log().logStart()).isEqualTo(start);
     }
 
@@ -176,14 +176,14 @@ class TieredLeaderTest {
     void aLeaderWithoutItsManifestAcceptsWritesAndChangesNothingElse() {
         produce(leader, 50);
         tier(NO_LOCAL);
-        int puts = remote.puts;
+        int puts = remote.store.puts;
         remote.dropsRequest = ManifestRequest::hasOpen;
 
         produce(leader.leadsWith(8, 0, 1, 1), 50);
         tier("retention.bytes=1");
 
         assertThat(tiered(leader).isLoading()).isTrue();
-        assertThat(remote.puts).isEqualTo(puts);
+        assertThat(remote.store.puts).isEqualTo(puts);
         assertThat(manifest.start).isZero();
         assertThat(leader.log().logStart()).isEqualTo(96);
     }
@@ -239,7 +239,7 @@ class TieredLeaderTest {
     void withCopyingDisabledOnlyTotalRetentionDeletes() {
         produce(leader, 50);
         tier(NO_LOCAL);
-        int puts = remote.puts;
+        int puts = remote.store.puts;
         tier(NO_LOCAL, "remote.log.copy.disable=true", "retention.ms=1000");
         produce(leader, 50);
         remote.intervals(2);
@@ -249,7 +249,7 @@ class TieredLeaderTest {
         leader.clock.passMs(1_001);
         remote.intervals(1);
         assertThat(leader.log().logStart()).isEqualTo(200);
-        assertThat(remote.puts).isEqualTo(puts);
+        assertThat(remote.store.puts).isEqualTo(puts);
     }
 
     @Test
@@ -360,7 +360,7 @@ class TieredLeaderTest {
 
         remote.intervals(3);
         assertThat(manifest.start).isZero();
-        assertThat(manifest.objects).hasSize(remote.puts);
+        assertThat(manifest.objects).hasSize(remote.store.puts);
         assertThat(next.log().logStart()).isEqualTo(60);
         assertThat(stats().lagNanos()).isPositive();
 
@@ -413,7 +413,7 @@ class TieredLeaderTest {
         remote.releasePuts();
         tier(NO_LOCAL);
 
-        assertThat(remote.bucket).isEmpty();
+        assertThat(remote.store.objects).isEmpty();
         assertThat(leader.events).containsExactly("corrupt at 0");
     }
 
@@ -495,7 +495,7 @@ class TieredLeaderTest {
     }
 
     private byte[] content(RemoteObject object) {
-        return remote.bucket.get(ObjectKeys.of("cluster", leader.partition.id(), object));
+        return remote.store.objects.get(ObjectKeys.of("cluster", leader.partition.id(), object));
     }
 
     private RemoteFooter footer(RemoteObject object) {

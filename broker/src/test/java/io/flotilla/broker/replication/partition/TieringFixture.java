@@ -1,9 +1,8 @@
 package io.flotilla.broker.replication.partition;
 
 import io.flotilla.broker.loop.SimulatedLoop;
+import io.flotilla.broker.remote.store.MemoryStore;
 import io.flotilla.broker.remote.store.ObjectKeys;
-import io.flotilla.broker.remote.store.ObjectStore;
-import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.store.RemoteSettings;
 import io.flotilla.broker.remote.tiering.ManifestClient;
@@ -20,11 +19,8 @@ import io.flotilla.proto.internal.v1.ManifestResponse;
 import io.flotilla.proto.internal.v1.ManifestSummary;
 import io.flotilla.proto.internal.v1.RemoteObject;
 import io.flotilla.sim.disk.SimulatedDisk;
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -33,14 +29,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 
-/** A real uploader for real partitions. The test plays the object store and the manifests' coordinator. */
-final class TieringFixture implements ObjectStore, ManifestClient {
+/** A real uploader for real partitions. The test plays the manifests' coordinator. */
+final class TieringFixture implements ManifestClient {
     static final int OBJECT_BYTES = 10_000;
     static final long INTERVAL_MS = 1_000;
 
-    final Map<String, byte[]> bucket = new LinkedHashMap<>();
+    final MemoryStore store = new MemoryStore();
     final ArrayDeque<Runnable> heldPuts = new ArrayDeque<>();
     final List<ManifestRequest> requests = new ArrayList<>();
     final RemoteLogManager manager;
@@ -48,7 +45,6 @@ final class TieringFixture implements ObjectStore, ManifestClient {
     Predicate<ManifestRequest> dropsResponse = request -> false;
     boolean storeDown;
     boolean holdsPuts;
-    int puts;
 
     private final SimulatedLoop loop = new SimulatedLoop();
     private final Set<PartitionFixture> replicas = new LinkedHashSet<>();
@@ -99,7 +95,9 @@ final class TieringFixture implements ObjectStore, ManifestClient {
 
     TieringFixture() {
         var settings = new RemoteSettings(OBJECT_BYTES, INTERVAL_MS, 0, 0, 0, 0);
-        var ports = new RemotePorts(this, settings, loop, loop, () -> new SimulatedDisk("cache"));
+        store.refuses = key -> storeDown;
+        store.executor = task -> (holdsPuts ? (Executor) heldPuts::add : loop).execute(task);
+        var ports = new RemotePorts(store, settings, loop, loop, () -> new SimulatedDisk("cache"));
         manager = new RemoteLogManager(
                 ports,
                 this,
@@ -171,48 +169,5 @@ final class TieringFixture implements ObjectStore, ManifestClient {
                     return response;
                 },
                 loop);
-    }
-
-    @Override
-    public CompletableFuture<Void> put(String key, long sizeBytes, Content content) {
-        puts++;
-        return CompletableFuture.runAsync(
-                () -> {
-                    try (InputStream stream = content.open()) {
-                        byte[] bytes = stream.readAllBytes();
-                        if (storeDown || bytes.length != sizeBytes) {
-                            throw new IOException("refused");
-                        }
-                        bucket.put(key, bytes);
-                    } catch (IOException e) {
-                        throw new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, key, e);
-                    }
-                },
-                holdsPuts ? heldPuts::add : loop);
-    }
-
-    @Override
-    public <T> CompletableFuture<T> get(String key, long position, long length, ObjectStore.Reader<T> reader) {
-        throw new AssertionError("an uploader only puts");
-    }
-
-    @Override
-    public CompletableFuture<List<ObjectStore.Entry>> list(String folder, String startAfter) {
-        throw new AssertionError("an uploader only puts");
-    }
-
-    @Override
-    public CompletableFuture<List<String>> listFolders(String folder) {
-        throw new AssertionError("an uploader only puts");
-    }
-
-    @Override
-    public CompletableFuture<Void> delete(String key) {
-        throw new AssertionError("an uploader only puts");
-    }
-
-    @Override
-    public String uri(String key) {
-        return key;
     }
 }

@@ -1,9 +1,8 @@
 package io.flotilla.broker.remote.tiering;
 
 import io.flotilla.broker.loop.SimulatedLoop;
+import io.flotilla.broker.remote.store.MemoryStore;
 import io.flotilla.broker.remote.store.ObjectKeys;
-import io.flotilla.broker.remote.store.ObjectStore;
-import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
@@ -18,39 +17,26 @@ import io.flotilla.proto.internal.v1.ManifestResponse;
 import io.flotilla.proto.internal.v1.RemoteAbort;
 import io.flotilla.proto.internal.v1.RemoteFooter;
 import io.flotilla.proto.internal.v1.RemoteObject;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongUnaryOperator;
 
 /** One manifest and its objects, with a delay for each download. A chunk is one batch of two records. */
-final class FakeBucket implements ObjectStore, ManifestClient {
+final class TieredHistory implements ManifestClient {
     static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(1, 1)), 0);
     static final ManifestId ID = TieredLog.manifestId(PARTITION, 1);
 
     final List<RemoteObject> manifest = new ArrayList<>();
-    final NavigableMap<String, byte[]> objects = new TreeMap<>();
-    private final SimulatedLoop loop;
+    final MemoryStore store = new MemoryStore();
     long end;
     long delayMs = 50;
-    int requests;
-    int inFlight;
-    long bytesRead;
 
-    /** Whether each response breaks before its last byte, and is then repeated. */
-    boolean breaks;
-
-    FakeBucket(SimulatedLoop loop) {
-        this.loop = loop;
+    TieredHistory(SimulatedLoop loop) {
+        store.executor = task -> loop.after(delayMs * 1_000_000, task);
     }
 
     /** @param timestampMs by offset */
@@ -80,7 +66,7 @@ final class FakeBucket implements ObjectStore, ManifestClient {
                 .setFooterBytes(tail.length)
                 .build());
         bytes.writeBytes(tail);
-        objects.put(ObjectKeys.of("cluster", PARTITION, object.build()), bytes.toByteArray());
+        store.objects.put(ObjectKeys.of("cluster", PARTITION, object.build()), bytes.toByteArray());
     }
 
     @Override
@@ -94,61 +80,5 @@ final class FakeBucket implements ObjectStore, ManifestClient {
                         query.getMaxTimestamp() && next.getMaxTimestampMs() > best.getMaxTimestampMs() ? next : best)
                 .ifPresent(response::addObjects);
         return CompletableFuture.completedFuture(response.build());
-    }
-
-    @Override
-    public <T> CompletableFuture<T> get(String key, long position, long length, ObjectStore.Reader<T> reader) {
-        requests++;
-        inFlight++;
-        bytesRead += length;
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    inFlight--;
-                    byte[] bytes = objects.get(key);
-                    if (bytes == null) {
-                        throw new ObjectStoreException(
-                                ObjectStoreException.Kind.NOT_FOUND, uri(key) + " is missing", null);
-                    }
-                    return read(bytes, (int) position, (int) length, reader, breaks);
-                },
-                task -> loop.after(delayMs * 1_000_000, task));
-    }
-
-    private static <T> T read(byte[] bytes, int position, int length, ObjectStore.Reader<T> reader, boolean broken) {
-        try {
-            InputStream rest = InputStream.nullInputStream();
-            if (broken) {
-                rest.close();
-            }
-            return reader.read(new SequenceInputStream(
-                    new ByteArrayInputStream(bytes, position, broken ? length - 1 : length), rest));
-        } catch (IOException e) {
-            return read(bytes, position, length, reader, false);
-        }
-    }
-
-    @Override
-    public String uri(String key) {
-        return "fake://" + key;
-    }
-
-    @Override
-    public CompletableFuture<Void> put(String key, long sizeBytes, ObjectStore.Content content) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<List<ObjectStore.Entry>> list(String folder, String startAfter) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<List<String>> listFolders(String folder) {
-        throw new UnsupportedOperationException();
-    }
-
-    @Override
-    public CompletableFuture<Void> delete(String key) {
-        throw new UnsupportedOperationException();
     }
 }
