@@ -1,7 +1,5 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.coordinator.manifest.CurrentGeneration;
-import io.flotilla.broker.coordinator.manifest.Heartbeats;
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.remote.backup.CheckpointHandler;
@@ -27,23 +25,35 @@ final class CheckpointEngine implements MetricGroup {
     private static final RetainedCheckpoints NO_CHANGE =
             RetainedCheckpoints.newBuilder().setNewest(-1).build();
 
-    final CheckpointScheduler scheduler;
+    private final CheckpointScheduler scheduler;
     private final CheckpointHandler handler;
 
-    CheckpointEngine(
-            BrokerContext base,
-            CoordinatorHost.Hosted<ManifestCoordinator> manifests,
-            CurrentGeneration generation,
-            Heartbeats heartbeats,
-            LogSaver saver,
-            TransactionEngine transactions) {
+    static void wire(RemoteContext remote, TransactionEngine transactions) {
+        BrokerContext base = remote.base;
+        var saver = new LogSaver(remote.ports, base.registry::find, base.clock, base.ports.uuids());
+        remote.onStop.add(saver::stop);
+        remote.metrics.add(readings -> readings.counter(
+                "backup_uploaded_bytes_total",
+                "Bytes of logs and indexes uploaded for checkpoints.",
+                saver.uploadedBytes()));
+        var engine = new CheckpointEngine(remote, saver, transactions);
+        remote.onStart.add(engine.scheduler::start);
+        remote.onStop.add(engine.scheduler::stop);
+        if (remote.ports.settings().backupIntervalMs() > 0) {
+            remote.metrics.add(engine);
+        }
+    }
+
+    private CheckpointEngine(RemoteContext remote, LogSaver saver, TransactionEngine transactions) {
+        BrokerContext base = remote.base;
+        CoordinatorHost.Hosted<ManifestCoordinator> manifests = remote.hosted;
         var router = manifests.serve(
                 CheckpointServiceGrpc.getCheckpointStepMethod(),
                 CheckpointStepRequest::getClusterId,
                 (coordinator, request) -> handle(request));
         var ports = new CheckpointPorts(
                 base.config.nodeId(),
-                base.ports.remote().orElseThrow(),
+                remote.ports,
                 base.clock,
                 base.applied::image,
                 revision -> base.revisions.await(revision, CALLER),
@@ -51,9 +61,9 @@ final class CheckpointEngine implements MetricGroup {
                         .describeQuorum(CALLER)
                         .thenApply(DescribeQuorumResponse::getMetadataRevision)
                         .toCompletableFuture(),
-                generation,
+                remote.generation,
                 () -> manifests.coordinator.retain(0, NO_CHANGE),
-                heartbeats::requireUnused,
+                remote.heartbeats::requireUnused,
                 (broker, request, timeoutMs) ->
                         router.send(new InFlightCalls.Target(broker, List.of()), request, timeoutMs));
         this.scheduler = new CheckpointScheduler(ports);

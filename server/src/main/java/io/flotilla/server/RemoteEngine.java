@@ -3,12 +3,8 @@ package io.flotilla.server;
 import io.flotilla.broker.coordinator.manifest.CurrentGeneration;
 import io.flotilla.broker.coordinator.manifest.Heartbeats;
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
-import io.flotilla.broker.coordinator.manifest.ObjectCleaner;
-import io.flotilla.broker.coordinator.manifest.PeriodicTask;
-import io.flotilla.broker.remote.backup.LogSaver;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.tiering.ManifestClient;
-import io.flotilla.broker.remote.tiering.RemoteLogManager;
 import io.flotilla.broker.remote.tiering.RemoteReads;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.request.api.InternalTopicCreator;
@@ -20,17 +16,12 @@ import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.ManifestRequest;
 import io.flotilla.proto.internal.v1.ManifestServiceGrpc;
 import io.flotilla.proto.internal.v1.RemoteStorageOperation;
-import io.flotilla.server.metrics.ManifestMetrics;
 import io.flotilla.server.metrics.MetricGroup;
-import io.flotilla.server.metrics.UploadMetrics;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /** Assembles tiering and backup, on a broker that has an object store. */
 final class RemoteEngine {
@@ -40,14 +31,9 @@ final class RemoteEngine {
     final ManifestClient manifests;
     final CurrentGeneration generation;
     final Heartbeats heartbeats;
-    final List<MetricGroup> metrics = new ArrayList<>();
+    final List<MetricGroup> metrics;
 
-    private final BrokerContext base;
-    private final RemotePorts ports;
-    private final LogSaver saver;
-    private final RemoteReads reads;
-    private final List<Runnable> onStart = new ArrayList<>();
-    private final List<Runnable> onStop = new ArrayList<>();
+    private final RemoteContext context;
 
     /** Empty without a store. The broker serves manifests even then, because it can lead their shards. */
     static Optional<RemoteEngine> assemble(BrokerContext base, TransactionEngine transactions) {
@@ -66,32 +52,20 @@ final class RemoteEngine {
             CoordinatorHost.Hosted<ManifestCoordinator> hosted,
             ManifestClient manifests,
             TransactionEngine transactions) {
-        this.base = base;
-        this.ports = ports;
-        if (ports.store() instanceof MetricGroup requests) {
-            metrics.add(requests);
-        }
-
         this.manifestCoordinator = hosted.coordinator;
         this.manifests = manifests;
         this.generation = generation(base, ports, hosted.topicCreator);
-        this.heartbeats = new Heartbeats(base.config.clusterId(), generation, ports.store(), base.clock);
-        this.reads = new RemoteReads(new RemoteReads.Ports(
-                base.config.clusterId(),
-                ports,
-                manifests,
-                base.ports.readers(),
-                base.clock,
-                base.topicNames::find,
-                base.config.storage().freeBytesMin()));
-        wireManifests();
-
-        wireUploads();
-
-        wireReads();
-
-        saver = newSaver();
-        wireBackup(new CheckpointEngine(base, hosted, generation, heartbeats, saver, transactions));
+        this.context = new RemoteContext(base, ports, hosted, manifests, generation);
+        this.heartbeats = context.heartbeats;
+        this.metrics = context.metrics;
+        if (ports.store() instanceof MetricGroup requests) {
+            metrics.add(requests);
+        }
+        context.repeat(GENERATION_POLL_MS, "start remote storage", generation::poll);
+        context.repeat(GENERATION_POLL_MS, "write the heartbeat to remote storage", heartbeats::poll);
+        ManifestEngine.wire(context);
+        TieringEngine.wire(context, reads(base, ports));
+        CheckpointEngine.wire(context, transactions);
     }
 
     /** Replaces the uploads on a broker that has no object store. */
@@ -118,62 +92,32 @@ final class RemoteEngine {
                         ports.store(), base.applied::image, topic::ensureExists, controller, base.ports.uuids()));
     }
 
-    private void wireManifests() {
-        var cleaner = new ObjectCleaner(manifestCoordinator, generation, heartbeats, ports.store(), ports.loop());
-        repeat(GENERATION_POLL_MS, "start remote storage", generation::poll);
-        repeat(GENERATION_POLL_MS, "write the heartbeat to remote storage", heartbeats::poll);
-        repeat(ports.settings().taskIntervalMs(), "delete expired objects", cleaner::deleteRemoved);
-        repeat(ports.settings().sweepIntervalMs(), "delete orphaned objects", cleaner::sweep);
-        metrics.add(new ManifestMetrics(manifestCoordinator, generation, cleaner));
-    }
-
-    private void repeat(long pauseMs, String action, Supplier<CompletableFuture<?>> run) {
-        var task = new PeriodicTask(ports.loop(), pauseMs, action, run);
-        onStart.add(task::start);
-        onStop.add(task::stop);
-    }
-
-    private void wireUploads() {
-        var uploads = new RemoteLogManager(ports, manifests, reads, generation, base.ports.uuids(), base.clock);
-        base.tiering = uploads::onChange;
-        metrics.add(new UploadMetrics(uploads));
-    }
-
-    private void wireReads() {
-        onStart.add(reads::start);
-        onStop.add(reads::stop);
+    private RemoteReads reads(BrokerContext base, RemotePorts ports) {
+        var reads = new RemoteReads(new RemoteReads.Ports(
+                base.config.clusterId(),
+                ports,
+                manifests,
+                base.ports.readers(),
+                base.clock,
+                base.topicNames::find,
+                base.config.storage().freeBytesMin()));
+        context.onStart.add(reads::start);
+        context.onStop.add(reads::stop);
         metrics.add(readings -> {
             readings.gauge(
                     "remote_cache_bytes", "Disk space of the cached chunks of remote storage.", reads.cacheBytes());
             readings.counter(
                     "remote_read_errors_total", "Reads of remote storage that failed or timed out.", reads.errors());
         });
-    }
-
-    private LogSaver newSaver() {
-        var saver = new LogSaver(ports, base.registry::find, base.clock, base.ports.uuids());
-        onStop.add(saver::stop);
-        metrics.add(readings -> readings.counter(
-                "backup_uploaded_bytes_total",
-                "Bytes of logs and indexes uploaded for checkpoints.",
-                saver.uploadedBytes()));
-        return saver;
-    }
-
-    private void wireBackup(CheckpointEngine checkpoints) {
-        onStart.add(checkpoints.scheduler::start);
-        onStop.add(checkpoints.scheduler::stop);
-        if (ports.settings().backupIntervalMs() > 0) {
-            metrics.add(checkpoints);
-        }
+        return reads;
     }
 
     void start() {
-        onStart.forEach(Runnable::run);
+        context.onStart.forEach(Runnable::run);
     }
 
     /** Call it before the coordinators and partitions stop. */
     void stop() {
-        onStop.forEach(Runnable::run);
+        context.onStop.forEach(Runnable::run);
     }
 }
