@@ -12,6 +12,7 @@ import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
 import io.flotilla.proto.internal.v1.RetainedCheckpoints;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
+import io.flotilla.server.backup.RestoredSettings;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.Readings;
 import java.util.List;
@@ -65,7 +66,8 @@ final class CheckpointEngine implements MetricGroup {
                 () -> manifests.coordinator.retain(0, NO_CHANGE),
                 remote.heartbeats::requireUnused,
                 (broker, request, timeoutMs) ->
-                        router.send(new InFlightCalls.Target(broker, List.of()), request, timeoutMs));
+                        router.send(new InFlightCalls.Target(broker, List.of()), request, timeoutMs),
+                RestoredSettings.toSave(base.config));
         this.scheduler = new CheckpointScheduler(ports);
         this.handler = new CheckpointHandler(
                 ports, base.ports.metadataLoop(), saver, transactions.coordinator, manifests.coordinator);

@@ -131,6 +131,21 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the cleaner removes coordinators' tombstones early, and fillers hold their offsets. */
     public static final int EARLY_TOMBSTONE_REMOVAL = 16;
 
+    /** From this level on: checkpoints can be pinned, and backup.retention.ms is a dynamic config. */
+    public static final int CHECKPOINT_PINS = 16;
+
+    /** From this level on: checkpoints have the second format of indexes, and topics can opt out of them. */
+    public static final int INCREMENTAL_CHECKPOINTS = 16;
+
+    /** From this level on: the old parts of a manifest are in the object store. */
+    public static final int MANIFEST_PAGES = 16;
+
+    /** From this level on: one topic can be restored from a checkpoint. */
+    public static final int TOPIC_RESTORE = 16;
+
+    /** From this level on: brokers show each other that they use the same object store. */
+    public static final int STORE_AGREEMENT = 16;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

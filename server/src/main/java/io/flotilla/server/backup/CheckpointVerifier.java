@@ -14,7 +14,6 @@ import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.wire.Ids;
-import io.flotilla.proto.internal.v1.Checkpoint;
 import io.flotilla.proto.internal.v1.ManifestKey;
 import io.flotilla.proto.internal.v1.ManifestValue;
 import io.flotilla.proto.internal.v1.ObjectRange;
@@ -36,7 +35,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Consumer;
 
 /** Downloads everything that a checkpoint names, tiered objects included, and finds orphans. One thread. */
 public final class CheckpointVerifier {
@@ -114,13 +112,12 @@ public final class CheckpointVerifier {
                 .orElse(saved.entry().key());
         String later = keys.backup() + String.format(Locale.ROOT, "%020d", oldest.number() + 1);
         Set<String> named = new TreeSet<>();
-        Consumer<ObjectRange> name = range -> named.add(keys.backup() + range.getName());
         try {
-            Checkpoint checkpoint = checkpoints.read(oldest).join();
-            name.accept(checkpoint.getMetadata());
-            checkpoint.getIndexesList().forEach(name);
-            source.forEach(checkpoint, log -> SavedLogs.ranges(log).forEach(name))
-                    .join();
+            checkpoints
+                    .read(oldest)
+                    .thenCompose(source::objectNames)
+                    .join()
+                    .forEach(name -> named.add(keys.backup() + name));
         } catch (CompletionException e) {
             if (oldest.equals(saved.entry().key()) || checkpoints.list().join().contains(oldest)) {
                 defects.add("cannot read the oldest checkpoint, to find orphans: " + ErrorMessages.describe(e));

@@ -20,7 +20,10 @@ public record RemoteConfig(URI uri, Optional<URI> endpoint, Optional<String> reg
                                 properties.longNumber(ServerKey.REMOTE_STORAGE_SWEEP_INTERVAL_MS),
                                 properties.longNumber(ServerKey.REMOTE_STORAGE_CACHE_BYTES),
                                 properties.longNumber(ServerKey.BACKUP_INTERVAL_MS),
-                                properties.longNumber(ServerKey.BACKUP_RETENTION_MS))));
+                                properties.longNumber(ServerKey.BACKUP_RETENTION_MS),
+                                new RemoteSettings.Scrub(
+                                        properties.longNumber(ServerKey.REMOTE_STORAGE_SCRUB_BYTES_PER_SECOND),
+                                        properties.longNumber(ServerKey.REMOTE_STORAGE_SCRUB_INTERVAL_MS)))));
     }
 
     private static Optional<String> given(ServerProperties properties, ServerKey key) {

@@ -735,6 +735,16 @@ public enum ServerKey {
             "1073741824",
             ValueCheck.between(1 << 20, 1L << 40),
             "disk space for downloaded records, in the first writable directory of log.dirs"),
+    REMOTE_STORAGE_SCRUB_BYTES_PER_SECOND(
+            "remote.storage.scrub.bytes.per.second",
+            "1048576",
+            ValueCheck.between(0, Integer.MAX_VALUE),
+            "rate at which a broker verifies its tiered objects, and again those of the backup; 0 disables it"),
+    REMOTE_STORAGE_SCRUB_INTERVAL_MS(
+            "remote.storage.scrub.interval.ms",
+            "86400000",
+            ValueCheck.between(10, Integer.MAX_VALUE),
+            "delay between two passes over the objects"),
     BACKUP_INTERVAL_MS(
             "backup.interval.ms",
             "60000",

@@ -104,7 +104,8 @@ public final class CheckpointHandler implements MetadataListener {
             response.addAllIndexes(saved.indexes())
                     .setPartitions(saved.partitions())
                     .setStalePartitions(saved.stalePartitions())
-                    .setLogBytes(saved.logBytes());
+                    .setLogBytes(saved.logBytes())
+                    .setSettings(ports.settings());
         }
         return response.build();
     }

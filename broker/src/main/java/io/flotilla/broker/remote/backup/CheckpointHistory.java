@@ -9,6 +9,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.proto.internal.v1.RetainedCheckpoints;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -121,9 +122,12 @@ final class CheckpointHistory {
         return Optional.ofNullable(newest);
     }
 
-    /** No checkpoint below this number can be restored, now or later. */
-    long oldest() {
-        return confirmed == null ? 0 : confirmed.oldest();
+    /** No other checkpoint up to this round can be restored, now or later. */
+    RetainedCheckpoints retainedUpTo(long round) {
+        return RetainedCheckpoints.newBuilder()
+                .setOldest(confirmed == null ? 0 : confirmed.oldest())
+                .setNewest(round)
+                .build();
     }
 
     CompletableFuture<?> add(Checkpoint checkpoint) {

@@ -7,6 +7,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
+import io.flotilla.proto.internal.v1.SavedSettings;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,7 @@ import java.util.function.Supplier;
  * @param generation present once this broker may write to the store
  * @param confirmLeadership succeeds only if this broker has led {@code __flotilla_remote-0} since the call (R15)
  * @param requireUnused fails if another cluster uses these generations
+ * @param settings of this broker, which each checkpoint saves
  */
 public record CheckpointPorts(
         int brokerId,
@@ -33,4 +35,5 @@ public record CheckpointPorts(
         Supplier<Optional<ObjectKeys>> generation,
         Supplier<CompletableFuture<?>> confirmLeadership,
         Function<List<String>, CompletableFuture<?>> requireUnused,
-        PeerMethod<CheckpointStepRequest, CheckpointStepResponse> brokers) {}
+        PeerMethod<CheckpointStepRequest, CheckpointStepResponse> brokers,
+        SavedSettings settings) {}

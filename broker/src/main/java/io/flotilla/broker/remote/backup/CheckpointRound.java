@@ -15,7 +15,6 @@ import io.flotilla.proto.internal.v1.Checkpoint;
 import io.flotilla.proto.internal.v1.CheckpointPhase;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
-import io.flotilla.proto.internal.v1.RetainedCheckpoints;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -170,6 +169,9 @@ final class CheckpointRound {
                 .setPartitions(checkpoint.getPartitions() + upload.getPartitions())
                 .setStalePartitions(checkpoint.getStalePartitions() + upload.getStalePartitions())
                 .setLogBytes(checkpoint.getLogBytes() + upload.getLogBytes()));
+        uploads.stream()
+                .filter(CheckpointStepResponse::hasSettings)
+                .forEach(upload -> checkpoint.addSettings(upload.getSettings()));
         int expected = saved.topics().byName().values().stream()
                 .mapToInt(topic -> topic.partitions().size())
                 .sum();
@@ -192,9 +194,7 @@ final class CheckpointRound {
     private CompletableFuture<List<CheckpointStepResponse>> step(CheckpointPhase phase) {
         var request = CheckpointStepRequest.newBuilder()
                 .setGeneration(checkpoint.getGeneration())
-                .setRetained(RetainedCheckpoints.newBuilder()
-                        .setOldest(history.oldest())
-                        .setNewest(checkpoint.getNumber()))
+                .setRetained(history.retainedUpTo(checkpoint.getNumber()))
                 .setPhase(phase)
                 .setRevision(image.revision());
         history.newest().ifPresent(request::setPrevious);

@@ -115,14 +115,7 @@ record CheckpointSweep(
     }
 
     private CompletableFuture<Set<String>> namedBy(CheckpointKey key) {
-        Set<String> named = new HashSet<>();
-        return checkpoints.read(key).thenCompose(checkpoint -> {
-            named.add(checkpoint.getMetadata().getName());
-            checkpoint.getIndexesList().forEach(index -> named.add(index.getName()));
-            return new SavedLogs(checkpoints.store(), checkpoints.keys())
-                    .forEach(checkpoint, log -> SavedLogs.ranges(log).forEach(range -> named.add(range.getName())))
-                    .thenApply(done -> named);
-        });
+        return checkpoints.read(key).thenCompose(new SavedLogs(checkpoints.store(), checkpoints.keys())::objectNames);
     }
 
     /** Names start with their round, so the listing stops after the oldest retained checkpoint's. */

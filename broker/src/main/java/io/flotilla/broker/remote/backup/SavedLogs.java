@@ -79,6 +79,15 @@ public record SavedLogs(ObjectStore store, ObjectKeys keys) {
         });
     }
 
+    /** The names of all backup objects that the checkpoint needs. The set is mutable. */
+    public CompletableFuture<Set<String>> objectNames(Checkpoint checkpoint) {
+        Set<String> names = new HashSet<>();
+        names.add(checkpoint.getMetadata().getName());
+        checkpoint.getIndexesList().forEach(index -> names.add(index.getName()));
+        return forEach(checkpoint, log -> ranges(log).forEach(range -> names.add(range.getName())))
+                .thenApply(done -> names);
+    }
+
     /** Downloads every range, and checks its checksum. */
     public CompletableFuture<?> verify(Collection<SavedLog> logs) {
         List<ObjectRange> ranges =

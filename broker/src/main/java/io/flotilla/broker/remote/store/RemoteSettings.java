@@ -9,6 +9,7 @@ package io.flotilla.broker.remote.store;
  * @param cacheBytes the disk space for downloaded chunks
  * @param backupIntervalMs the time between checkpoints; 0 takes none
  * @param backupRetentionMs how long a checkpoint is kept, unless it is the newest
+ * @param scrub the pace at which stored objects are read back and verified
  */
 public record RemoteSettings(
         int objectBytes,
@@ -16,4 +17,24 @@ public record RemoteSettings(
         long sweepIntervalMs,
         long cacheBytes,
         long backupIntervalMs,
-        long backupRetentionMs) {}
+        long backupRetentionMs,
+        Scrub scrub) {
+    /**
+     * @param bytesPerSecond for tiered objects, and again for those of the backup; 0 disables scrubbing
+     * @param intervalMs between the end of one pass and the start of the next
+     */
+    public record Scrub(long bytesPerSecond, long intervalMs) {
+        public static final Scrub OFF = new Scrub(0, 0);
+    }
+
+    /** Without scrubbing. */
+    public RemoteSettings(
+            int objectBytes,
+            long taskIntervalMs,
+            long sweepIntervalMs,
+            long cacheBytes,
+            long backupIntervalMs,
+            long backupRetentionMs) {
+        this(objectBytes, taskIntervalMs, sweepIntervalMs, cacheBytes, backupIntervalMs, backupRetentionMs, Scrub.OFF);
+    }
+}

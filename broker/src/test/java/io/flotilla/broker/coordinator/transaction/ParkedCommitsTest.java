@@ -31,6 +31,7 @@ import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.proto.internal.v1.CheckpointPhase;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.RetainedCheckpoints;
+import io.flotilla.proto.internal.v1.SavedSettings;
 import io.flotilla.proto.internal.v1.WriteMarkersRequest;
 import io.flotilla.proto.internal.v1.WriteMarkersResponse;
 import java.util.List;
@@ -164,7 +165,8 @@ class ParkedCommitsTest {
                 () -> Optional.of(new ObjectKeys("c1", "0-a")),
                 null,
                 null,
-                null);
+                null,
+                SavedSettings.getDefaultInstance());
         var saver = new LogSaver(remote, id -> Optional.empty(), loop, UUID::randomUUID);
         return new CheckpointHandler(ports, loop, saver, coordinator, null);
     }

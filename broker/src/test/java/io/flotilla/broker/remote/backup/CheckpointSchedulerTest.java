@@ -29,6 +29,7 @@ import io.flotilla.proto.internal.v1.CheckpointPhase;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
 import io.flotilla.proto.internal.v1.RetainedCheckpoints;
+import io.flotilla.proto.internal.v1.SavedSettings;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -381,7 +382,8 @@ class CheckpointSchedulerTest implements Clock {
                 generations -> generations.contains(used)
                         ? CompletableFuture.failedFuture(CheckpointRound.failure("in use"))
                         : CompletableFuture.completedFuture(true),
-                this::respond);
+                this::respond,
+                SavedSettings.getDefaultInstance());
     }
 
     /** Broker 1 reports all partitions. */
