@@ -56,7 +56,7 @@ public final class PartitionLog {
     /** The directory's defaults with the topic's overrides. */
     private volatile LogConfig config;
 
-    private volatile @Nullable CompletableFuture<?> retentionHold;
+    private volatile @Nullable CompletableFuture<?> retentionParkedUntil;
 
     /** Guarded by this. A shutdown that has timed out can overtake the steps of a truncation. */
     private boolean closed;
@@ -145,23 +145,23 @@ public final class PartitionLog {
     }
 
     /** Until this completes, no record is removed because it has since been consumed or tiered. Any thread. */
-    public void holdRetention(CompletableFuture<?> until) {
-        retentionHold = until;
+    public void parkRetention(CompletableFuture<?> until) {
+        retentionParkedUntil = until;
     }
 
     /** Any thread. */
-    public boolean isRetentionHeld() {
-        var hold = retentionHold;
-        return hold != null && !hold.isDone();
+    public boolean isRetentionParked() {
+        var until = retentionParkedUntil;
+        return until != null && !until.isDone();
     }
 
-    /** Runs the task now, or on the thread that ends the hold. Any thread. */
-    public void afterRetentionHold(Runnable task) {
-        var hold = retentionHold;
-        if (hold == null || hold.isDone()) {
+    /** Runs the task now, or on the thread that ends the until. Any thread. */
+    public void afterRetentionResumes(Runnable task) {
+        var until = retentionParkedUntil;
+        if (until == null || until.isDone()) {
             task.run();
         } else {
-            var unused = hold.thenRun(task);
+            var unused = until.thenRun(task);
         }
     }
 
@@ -327,7 +327,7 @@ public final class PartitionLog {
 
     /** Takes over the epochs and producer state of a move's source log, since they also cover deleted batches. */
     public void inherit(PartitionLog original) {
-        retentionHold = original.retentionHold;
+        retentionParkedUntil = original.retentionParkedUntil;
         epochs = original.epochs;
         var replayed = producers;
         producers = original.producers;

@@ -98,7 +98,7 @@ public final class ShareRetention {
             long scannedEnd = log.endOffsetForEpoch(group.scannedEpoch()).endOffset();
             end = group.loadedEpoch() > leaderEpoch ? 0 : Math.min(end, scannedEnd);
         }
-        finished = (log.isRetentionHeld() ? reported.intersect(finished, Integer.MAX_VALUE) : reported).below(end);
+        finished = (log.isRetentionParked() ? reported.intersect(finished, Integer.MAX_VALUE) : reported).below(end);
     }
 
     /** Long.MAX_VALUE if there is no limit. */

@@ -147,7 +147,7 @@ public final class CheckpointHandler implements MetadataListener {
                         image, name -> image.isInternalTopic(name) && !name.equals(InternalTopics.TRANSACTION_STATE)));
             case CHECKPOINT_PHASE_MARK_RECORDS -> markRecords(round(), images.get(request.getRevision()));
             case CHECKPOINT_PHASE_RESUME -> {
-                round().release();
+                round().resume();
                 if (!resume()) {
                     throw CheckpointRound.failure("the marks took over " + PARK_MS + " ms");
                 }
@@ -211,7 +211,7 @@ public final class CheckpointHandler implements MetadataListener {
     }
 
     private CompletableFuture<?> park(SaveRound current, MetadataImage image) {
-        current.hold(led(image, name -> true));
+        current.park(led(image, name -> true));
         images.put(image.revision(), image);
         long parkNanos = TimeUnit.MILLISECONDS.toNanos(PARK_MS);
         parkTimer = loop.after(parkNanos, this::abandon);

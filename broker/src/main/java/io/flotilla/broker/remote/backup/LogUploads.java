@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 final class LogUploads {
     private static final Logger LOG = LoggerFactory.getLogger(LogUploads.class);
 
-    /** A larger backlog is uploaded before the marks, in steps of this many packs, so that no pin lasts long. */
+    /** A larger backlog is uploaded before the marks, in steps of this many packs, so that marks are short-lived. */
     private static final int BACKLOG_PACKS = 8;
 
     /** Other brokers may use an object too, so finding the sparse ones takes reading every index. */
@@ -153,7 +153,7 @@ final class LogUploads {
         });
     }
 
-    /** Pins these offsets, unless they are saved already. On the log's loop, between two steps. Does no I/O. */
+    /** Marks these offsets, unless they are saved already. On the log's loop, between two steps. Does no I/O. */
     Optional<LogMark> mark(
             PartitionId id, PartitionLog log, long start, long end, Supplier<@Nullable ByteBuffer> producers) {
         LogView view = log.view();

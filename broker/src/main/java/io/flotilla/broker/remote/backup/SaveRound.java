@@ -29,12 +29,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 
 /**
- * One broker's part of a checkpoint. Call {@link #prepare}, {@link #hold}, {@link #mark} once for each partition,
- * {@link #release} and {@link #upload}, each after the one before has succeeded. Thread-safe; no method blocks.
+ * One broker's part of a checkpoint. Call {@link #prepare}, {@link #park}, {@link #mark} once for each partition,
+ * {@link #resume} and {@link #upload}, each after the one before has succeeded. Thread-safe; no method blocks.
  */
 public final class SaveRound {
     /** Bounds how long a round that gets no further request keeps deleted segments open. */
-    private static final long PIN_NANOS = 60_000_000_000L;
+    private static final long MARK_LIFETIME_NANOS = 60_000_000_000L;
 
     private static final long RETRY_NANOS = 20_000_000;
     private static final int RETRIES = 25;
@@ -49,7 +49,7 @@ public final class SaveRound {
     private final LogUploads uploads;
     private final long number;
     private final Checkpoint previous;
-    private final CompletableFuture<Boolean> hold = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
     private final Map<PartitionId, Long> manifestEnds = new ConcurrentHashMap<>();
     private final Queue<LogMark> marks = new ConcurrentLinkedQueue<>();
     private final Set<PartitionId> marked = ConcurrentHashMap.newKeySet();
@@ -83,11 +83,11 @@ public final class SaveRound {
     }
 
     /** Keeps the records that the coordinators' state, which is marked first, may still need. */
-    public void hold(Map<PartitionId, Integer> ledEpochs) {
-        expiry = saver.ports.loop().after(PIN_NANOS, this::abandon);
+    public void park(Map<PartitionId, Integer> ledEpochs) {
+        expiry = saver.ports.loop().after(MARK_LIFETIME_NANOS, this::abandon);
         for (PartitionId id : ledEpochs.keySet()) {
             saver.partitions.apply(id).ifPresent(partition -> {
-                partition.log().holdRetention(hold);
+                partition.log().parkRetention(resumed);
                 long end = partition.publisher().tiered().endOffset();
                 if (end > 0) {
                     manifestEnds.put(id, end);
@@ -138,7 +138,7 @@ public final class SaveRound {
 
     /** Returns the partitions that were not ready. */
     private CompletableFuture<Queue<PartitionId>> markOnLoops(
-            Collection<PartitionId> ids, Map<PartitionId, Integer> epochs, boolean held) {
+            Collection<PartitionId> ids, Map<PartitionId, Integer> epochs, boolean parked) {
         Queue<PartitionId> skipped = new ConcurrentLinkedQueue<>();
         Map<Loop, List<Partition>> byLoop = new LinkedHashMap<>();
         for (PartitionId id : ids) {
@@ -153,7 +153,7 @@ public final class SaveRound {
         byLoop.forEach((loop, partitions) -> {
             for (List<Partition> some : Packs.split(partitions, partition -> 1, TASK_PARTITIONS)) {
                 Runnable task = () -> some.stream()
-                        .filter(each -> !tryMark(each, Objects.requireNonNull(epochs.get(each.id())), held))
+                        .filter(each -> !tryMark(each, Objects.requireNonNull(epochs.get(each.id())), parked))
                         .forEach(each -> skipped.add(each.id()));
                 tasks.add(CompletableFuture.runAsync(task, loop::execute));
             }
@@ -165,7 +165,7 @@ public final class SaveRound {
         });
     }
 
-    private boolean tryMark(Partition partition, int epoch, boolean held) {
+    private boolean tryMark(Partition partition, int epoch, boolean parked) {
         PartitionId id = partition.id();
         CommittedLog committed = partition.publisher().current();
         PartitionLog log = partition.log();
@@ -177,25 +177,25 @@ public final class SaveRound {
             return false; // an earlier leader may have committed more
         }
         TieredLog tiered = partition.publisher().tiered();
-        if (!held && tiered.isLoading()) {
+        if (!parked && tiered.isLoading()) {
             return false;
         }
-        long manifestEnd = Math.min(tiered.endOffset(), held ? manifestEnds.getOrDefault(id, 0L) : end);
+        long manifestEnd = Math.min(tiered.endOffset(), parked ? manifestEnds.getOrDefault(id, 0L) : end);
         long start = Math.max(log.logStart(), Math.min(manifestEnd, end));
         uploads.mark(
                         id,
                         log,
                         start,
                         end,
-                        () -> held ? log.producers().encodeBelow(start, saver.clock.expiryMs()) : null)
+                        () -> parked ? log.producers().encodeBelow(start, saver.clock.expiryMs()) : null)
                 .ifPresent(marks::add);
         saver.outages.end(id);
         return true;
     }
 
-    /** Ends the {@link #hold}. */
-    public void release() {
-        hold.complete(true);
+    /** Ends the {@link #park}. */
+    public void resume() {
+        resumed.complete(true);
     }
 
     /** Once begun, it finishes even if the round is abandoned, so that the next has less to upload. */
@@ -210,7 +210,7 @@ public final class SaveRound {
         synchronized (this) {
             abandoned = true;
         }
-        release();
+        resume();
         if (!marks.isEmpty()) { // closing a deleted segment can take long
             saver.ports.io().execute(() -> pollMarks().forEach(LogMark::release));
         }

@@ -512,7 +512,7 @@ public final class Partition implements FollowerPartition {
 
     /** Advances the log start offset. The result is the low watermark: the smallest log start offset in the ISR. */
     public void deleteRecords(DeleteRecordsParams params, ResultCallback<Long> callback) {
-        log().afterRetentionHold(() -> submit(callback, () -> guard(() -> role.deleteRecords(params, callback))));
+        log().afterRetentionResumes(() -> submit(callback, () -> guard(() -> role.deleteRecords(params, callback))));
     }
 
     /**

@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.pcollections.TreePMap;
 
-/** The marks and the hold of a checkpoint, on a real partition. */
+/** The marks and the parked retention of a checkpoint, on a real partition. */
 class SaveRoundTest {
     private static final int EPOCH = PartitionFixture.EPOCH;
     private static final ObjectKeys KEYS = new ObjectKeys("cluster", "0-a");
@@ -51,14 +51,14 @@ class SaveRoundTest {
     }
 
     /** Offsets 0 and 1 are committed, and 2 is not. */
-    private SaveRound heldRound() {
+    private SaveRound parkedRound() {
         broker.produce(Acks.ALL, 1, 2);
         var fetch = broker.fetchedBy(2, 2, EPOCH);
         broker.produce(Acks.ALL, 3);
         fetch.get().records().close();
         SaveRound round = saver.begin(KEYS, 1, null, led(EPOCH));
         assertThat(after(1, round.prepare())).isCompleted();
-        round.hold(led(EPOCH));
+        round.park(led(EPOCH));
         return round;
     }
 
@@ -79,11 +79,11 @@ class SaveRoundTest {
     }
 
     @Test
-    void savesUpToTheMarkAndDelaysDeleteRecordsUntilTheRelease() {
-        SaveRound round = heldRound();
+    void savesUpToTheMarkAndDelaysDeleteRecordsUntilTheResume() {
+        SaveRound round = parkedRound();
         broker.deletesBelow(2, 1_000);
         assertThat(after(1, round.mark(led(EPOCH)))).isCompleted();
-        round.release();
+        round.resume();
         broker.fetchedBy(2, 3, EPOCH);
 
         assertThat(broker.log().logStart()).isEqualTo(2);
@@ -92,7 +92,7 @@ class SaveRoundTest {
 
     @Test
     void newLeaderWaitsUntilItsHighWatermarkReachesItsEpoch() {
-        SaveRound round = heldRound();
+        SaveRound round = parkedRound();
         broker.leadsIn(EPOCH + 1, 1, 2);
         var marked = round.mark(led(EPOCH + 1));
         assertThat(after(100, marked)).isNotDone();
@@ -104,7 +104,7 @@ class SaveRoundTest {
 
     @Test
     void markInAnotherEpochFails() {
-        var marked = after(1_000, heldRound().mark(led(EPOCH - 1)));
+        var marked = after(1_000, parkedRound().mark(led(EPOCH - 1)));
         assertThatThrownBy(() -> marked.getNow(null)).hasMessageContaining("leader epoch 6");
     }
 
@@ -123,20 +123,20 @@ class SaveRoundTest {
     }
 
     @Test
-    void jobsThatFinishDuringTheHoldStay() {
+    void jobsThatFinishWhileRetentionIsParkedStay() {
         broker.log().configure(LogSettings.of(Map.of("retention.share.groups", "g")));
-        SaveRound round = heldRound();
+        SaveRound round = parkedRound();
         var progress = List.of(new ShareRetention.Progress("g", EPOCH, EPOCH));
         broker.partition.onFinished(FinishedOffsets.ALL, progress);
         assertThat(broker.settle().log().shareRetention().finished().end()).isZero();
 
-        round.release();
+        round.resume();
         broker.partition.onFinished(FinishedOffsets.ALL, progress);
         assertThat(broker.settle().log().shareRetention().finished().end()).isEqualTo(2);
     }
 
     @Test
-    void tieredLogIsSavedFromTheManifestsEndAtTheHold() {
+    void tieredLogIsSavedFromTheManifestsEndWhenRetentionWasParked() {
         var remote = new TieringFixture();
         broker.leadsWith(EPOCH, 1, 1, 1);
         remote.configure(broker, new TopicTiering(1, TreePMap.empty()), "local.retention.bytes=1");
@@ -153,7 +153,7 @@ class SaveRoundTest {
         produce.run();
         SaveRound round = saver.begin(KEYS, 1, null, led(EPOCH));
         assertThat(after(1, round.prepare())).isCompleted();
-        round.hold(led(EPOCH));
+        round.park(led(EPOCH));
         long manifestEnd = remote.manifest(1).end;
         produce.run();
         assertThat(after(1, round.mark(led(EPOCH)))).isCompleted();
@@ -163,13 +163,13 @@ class SaveRoundTest {
     }
 
     @Test
-    void forgottenRoundReleasesItsHoldAndItsSegments() {
-        SaveRound round = heldRound();
+    void forgottenRoundResumesRetentionAndReleasesItsSegments() {
+        SaveRound round = parkedRound();
         assertThat(after(1, round.mark(led(EPOCH)))).isCompleted();
         timers.pass(60_000);
         broker.log().close();
 
-        assertThat(broker.log().isRetentionHeld()).isFalse();
+        assertThat(broker.log().isRetentionParked()).isFalse();
         assertThat(broker.log().view().activeSegment().retain()).isFalse();
         assertThat(round.upload()).isCompletedExceptionally();
     }

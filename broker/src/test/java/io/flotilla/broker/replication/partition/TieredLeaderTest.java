@@ -375,13 +375,13 @@ class TieredLeaderTest {
         produce(leader, 5);
         tier("local.retention.bytes=-1");
         leader.deletesBelow(8, 1_000);
-        var hold = new CompletableFuture<Boolean>();
-        leader.log().holdRetention(hold);
+        var resumed = new CompletableFuture<Boolean>();
+        leader.log().parkRetention(resumed);
         remote.settle();
         assertThat(manifest.start).isEqualTo(8);
         assertThat(leader.log().logStart()).isZero();
 
-        hold.complete(true);
+        resumed.complete(true);
         remote.settle();
 
         assertThat(leader.log().logStart()).isEqualTo(8);

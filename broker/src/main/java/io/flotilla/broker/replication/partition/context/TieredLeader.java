@@ -128,7 +128,7 @@ public final class TieredLeader {
 
     /** Loop only. */
     public void deleteUploadedSegments() {
-        if (context.tiered().hasObjects() && log().corruption() == null && !log().isRetentionHeld()) {
+        if (context.tiered().hasObjects() && log().corruption() == null && !log().isRetentionParked()) {
             long start = retention(log().view(), context.tiered()).localStart(role.highWatermark());
             context.advanceLogStart(start, "local retention; they remain in remote storage");
             context.markDirty();
@@ -151,9 +151,9 @@ public final class TieredLeader {
         if (start <= log().logStart() || log().corruption() != null || awaitsHold) {
             return;
         }
-        if (log().isRetentionHeld()) { // the checkpoint's manifest may lack the trim, and end before this offset
+        if (log().isRetentionParked()) { // the checkpoint's manifest may lack the trim, and end before this offset
             awaitsHold = true;
-            log().afterRetentionHold(() -> context.execute(() -> {
+            log().afterRetentionResumes(() -> context.execute(() -> {
                 awaitsHold = false;
                 context.markDirty();
             }));
