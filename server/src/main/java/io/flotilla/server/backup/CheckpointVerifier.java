@@ -4,34 +4,22 @@ import com.google.common.collect.Iterables;
 import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.broker.remote.backup.Checkpoints;
 import io.flotilla.broker.remote.backup.SavedLogs;
+import io.flotilla.broker.remote.backup.SavedManifests;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.tiering.RemoteObjectFormat;
-import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.BatchCheck;
-import io.flotilla.model.record.BatchRegion;
-import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.RecordReader;
-import io.flotilla.model.wire.Ids;
-import io.flotilla.proto.internal.v1.ManifestKey;
-import io.flotilla.proto.internal.v1.ManifestValue;
-import io.flotilla.proto.internal.v1.ObjectRange;
 import io.flotilla.proto.internal.v1.RemoteChunk;
 import io.flotilla.proto.internal.v1.RemoteObject;
-import io.flotilla.proto.internal.v1.SavedBatches;
 import io.flotilla.proto.internal.v1.SavedLog;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -46,9 +34,9 @@ public final class CheckpointVerifier {
     private final BucketBackup.Loaded saved;
     private final ObjectKeys keys;
     private final SavedLogs source;
-    private final Map<ManifestKey, ManifestValue> manifests = new HashMap<>();
     private final Set<String> orphans = new TreeSet<>();
     private final List<String> defects = new ArrayList<>();
+    private int tieredObjects;
 
     /**
      * @param defects those that do not stop a restore
@@ -70,38 +58,42 @@ public final class CheckpointVerifier {
     }
 
     private Report run() throws IOException {
-        orphans.addAll(bucket.keysIn(keys.logs()));
-        saved.image()
-                .remote()
-                .adopted()
-                .forEach(generation ->
-                        orphans.addAll(bucket.keysIn(new ObjectKeys(keys.clusterId(), generation).logs())));
         findBackupOrphans();
         List<SavedLog> logs = new ArrayList<>();
         source.forEach(saved.checkpoint(), logs::add).join();
         source.verify(logs).join();
-        for (SavedLog log : logs) {
-            if (saved.image()
-                    .topics()
-                    .withId(SavedLogs.id(log).topic())
-                    .orElseThrow()
-                    .name()
-                    .equals(InternalTopics.REMOTE)) {
-                for (SavedBatches batches : log.getBatchesList()) {
-                    replayManifests(batches.getRange());
+        SavedManifests manifests =
+                SavedManifests.read(source, saved.checkpoint(), saved.image()).join();
+        findTieredOrphans(keys, manifests);
+        for (String generation : saved.image().remote().adopted()) {
+            findTieredOrphans(new ObjectKeys(keys.clusterId(), generation), manifests);
+        }
+        logs.forEach(log -> verifyTiered(SavedLogs.id(log), manifests));
+        return new Report(tieredObjects, defects, List.copyOf(orphans));
+    }
+
+    private void findTieredOrphans(ObjectKeys generation, SavedManifests manifests) {
+        bucket.keysIn(generation.logs()).stream()
+                .filter(key -> generation.parse(key).filter(manifests::names).isEmpty())
+                .forEach(orphans::add);
+    }
+
+    private void verifyTiered(PartitionId partition, SavedManifests manifests) {
+        List<RemoteObject> objects = manifests.objectsFrom(partition, 0).join();
+        while (!objects.isEmpty()) {
+            tieredObjects += objects.size();
+            for (List<RemoteObject> some : Iterables.partition(objects, PARALLEL_OBJECTS)) {
+                if (defects.size() < DEFECTS_MAX) {
+                    var checks = some.stream()
+                            .map(object -> defects(ObjectKeys.of(keys.clusterId(), partition, object), object))
+                            .toList();
+                    checks.forEach(check -> defects.addAll(check.join()));
                 }
             }
+            objects = manifests
+                    .objectsFrom(partition, Iterables.getLast(objects).getNextOffset())
+                    .join();
         }
-        Map<String, RemoteObject> tiered = tieredObjects();
-        for (var objects : Iterables.partition(tiered.entrySet(), PARALLEL_OBJECTS)) {
-            if (defects.size() < DEFECTS_MAX) {
-                var checks = objects.stream()
-                        .map(object -> defects(object.getKey(), object.getValue()))
-                        .toList();
-                checks.forEach(check -> defects.addAll(check.join()));
-            }
-        }
-        return new Report(tiered.size(), defects, List.copyOf(orphans));
     }
 
     /** A backup object's name starts with its round, and no checkpoint names one that an earlier one has dropped. */
@@ -129,54 +121,6 @@ public final class CheckpointVerifier {
         bucket.keysIn(keys.backup()).stream()
                 .filter(key -> key.compareTo(later) < 0 && !named.contains(key))
                 .forEach(orphans::add);
-    }
-
-    private void replayManifests(ObjectRange range) throws IOException {
-        byte[] batches = store.get(
-                        keys.backup() + range.getName(),
-                        range.getPosition(),
-                        range.getSizeBytes(),
-                        InputStream::readAllBytes)
-                .join();
-        for (BatchView batch : BatchRegion.of(ByteBuffer.wrap(batches))) {
-            for (RecordReader record = RecordReader.of(batch); record.next(); ) {
-                ManifestKey key = ManifestKey.parseFrom(record.keyBytes());
-                byte[] value = record.valueBytes();
-                if (value == null) {
-                    manifests.remove(key);
-                } else {
-                    manifests.put(key, ManifestValue.parseFrom(value));
-                }
-            }
-        }
-    }
-
-    /** Those that a restored cluster serves, by key. An object that awaits deletion is no orphan either. */
-    private Map<String, RemoteObject> tieredObjects() {
-        Map<String, RemoteObject> served = new TreeMap<>();
-        manifests.forEach((record, value) -> {
-            if (value.hasObject()) {
-                var partition = new PartitionId(
-                        Ids.topic(record.getId().getTopicId()), record.getId().getPartition());
-                String key = ObjectKeys.of(keys.clusterId(), partition, value.getObject());
-                orphans.remove(key);
-                long startOffset = manifests
-                        .getOrDefault(record.toBuilder().clearBaseOffset().build(), ManifestValue.getDefaultInstance())
-                        .getHeader()
-                        .getStartOffset();
-                long tieredRevision = saved.image()
-                        .topics()
-                        .withId(partition.topic())
-                        .map(topic -> topic.tiering().revision())
-                        .orElse(0L);
-                if (!value.hasRemovedAtCheckpoint()
-                        && value.getObject().getNextOffset() > startOffset
-                        && tieredRevision == record.getId().getTieredRevision()) {
-                    served.put(key, value.getObject());
-                }
-            }
-        });
-        return served;
     }
 
     private CompletableFuture<List<String>> defects(String key, RemoteObject object) {

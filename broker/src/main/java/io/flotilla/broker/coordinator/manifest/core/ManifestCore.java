@@ -233,24 +233,37 @@ public final class ManifestCore {
      * @param object only the parts of its key are read
      */
     public boolean isOrphan(PartitionId partition, RemoteObject object) {
-        ManifestId first = ManifestId.newBuilder()
-                .setTopicId(Ids.bytes(partition.topic()))
-                .setPartition(partition.partition())
-                .build();
-        Collection<Manifest> all = manifests
-                .subMap(
-                        first,
-                        first.toBuilder().setTieredRevision(Long.MAX_VALUE).build())
-                .values();
-        if (all.stream().anyMatch(manifest -> manifest.names(object))) {
+        if (names(partition, object)) {
             return false;
         }
+        Collection<Manifest> all = manifestsOf(partition);
         if (!object.getGeneration().equals(image.remote().current())) {
             return image.remote().mayDeleteIn(object.getGeneration());
         }
         return all.isEmpty()
-                ? tieredRevision(first) == 0
+                ? tieredRevision(firstId(partition)) == 0
                 : all.stream().allMatch(manifest -> isObsolete(manifest) || !manifest.mayCommit(object));
+    }
+
+    /** Whether a manifest has the object, be it only to delete it later. */
+    public boolean names(PartitionId partition, RemoteObject object) {
+        return manifestsOf(partition).stream().anyMatch(manifest -> manifest.names(object));
+    }
+
+    private Collection<Manifest> manifestsOf(PartitionId partition) {
+        ManifestId first = firstId(partition);
+        return manifests
+                .subMap(
+                        first,
+                        first.toBuilder().setTieredRevision(Long.MAX_VALUE).build())
+                .values();
+    }
+
+    private static ManifestId firstId(PartitionId partition) {
+        return ManifestId.newBuilder()
+                .setTopicId(Ids.bytes(partition.topic()))
+                .setPartition(partition.partition())
+                .build();
     }
 
     public Usage usage() {
